@@ -7,8 +7,10 @@
 // crash therefore neither loses nor duplicates a record.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -47,9 +49,10 @@ class ConnectorTask {
 
 // The result of one SourceTask::Poll.
 struct SourceRecords {
-  // The records to append. `topic` and `key` determine the destination, as for Topic::Append;
-  // `partition` and `offset` are ignored. A missing topic is created. Characters that are invalid
-  // in a topic name are escaped as numbers: "order items" becomes the topic `order_20items`.
+  // The records to append. `topic` and `key` determine the destination, as for Topic::Append. A
+  // missing topic is created. Characters that are invalid in a topic name are escaped as numbers:
+  // "order items" becomes the topic `order_20items`. `partition` is ignored. A positive `offset`,
+  // such as a row ID, only identifies the record in errors and dead letters.
   std::vector<Record> records = {};
   // Opaque text from which Start can resume after these records. The log stores it atomically with
   // them. Empty: no new position, as with a source that discards nothing before Commit.
@@ -60,6 +63,22 @@ struct SourceRecords {
   // A message for the operator about a condition that does not stop the source: data has been lost,
   // or will be. It appears as ConnectorDescription::warning and as a log event, even if Poll fails.
   std::string warning = {};
+  // Why records could not be read correctly, by their index in `records`. They are treated like
+  // records that the log rejects; see ConnectorOptions::dead_letter_topic.
+  std::map<std::size_t, absl::Status> errors = {};
+  // About how many more records the source has after these, for ConnectorDescription::lag and the
+  // metrics. Unset: the source does not know.
+  std::optional<int64_t> remaining = {};
+};
+
+// Details of a SinkTask::Put that has failed.
+struct PutFailure {
+  // For a target that stores one record at a time, and no offsets: how many records it had stored
+  // when the next one failed. The connector continues with that one. Unset: the call failed as a
+  // whole.
+  std::optional<std::size_t> stored = {};
+  // The minimum delay before the retry, as in HTTP's Retry-After.
+  absl::Duration retry_after = absl::ZeroDuration();
 };
 
 // Reads from another system, like Kafka Connect's SourceTask.
@@ -108,6 +127,8 @@ class SinkTask : public ConnectorTask {
   // partition; the backoff then grows only to eight times retry_backoff.
   [[nodiscard]] virtual absl::Status Put(absl::Span<const Record> records,
                                          absl::Span<const TopicPartitionOffset> next) = 0;
+  // Returns the details of the last Put. Called after each Put that has failed.
+  [[nodiscard]] virtual PutFailure DescribeFailure() const { return {}; }
   // Like Kafka Connect's preCommit, for targets whose writes are not complete when Put returns.
   // Receives the offsets of everything put since Open, and lowers each offset whose preceding
   // records are not all durable yet. The group commits the result. Called after each Put, and every
@@ -144,18 +165,25 @@ struct ConnectorOptions {
   // Modifies a record in transit, or drops it by returning false. Runs on the connector's thread
   // and must not throw. Not set: records pass through unchanged.
   std::function<bool(Record& record)> transform = {};
-  // For sinks: the dead-letter topic for records that the target rejects permanently. It receives
-  // them as they are stored in the log, with the headers of
-  // ShareConsumerOptions::dead_letter_topic, and may receive one twice after a crash. If the target
-  // rejects 1,000 consecutive records of a topic, the target itself may be at fault: the connector
-  // then retries the next record until it is accepted or the connector is restarted. Default: no
-  // record is skipped, and the first rejected one is retried in that way.
+  // The dead-letter topic, for records that a sink's target rejects permanently, or that the log
+  // does not accept from a source. It receives them with the headers of DeadLetter, and may receive
+  // one twice after a crash. Redrive retries them. Default: no record is skipped, and the connector
+  // retries the first rejected one.
+  //
+  // If a target rejects 1,000 consecutive records of a topic, the target itself may be at fault.
+  // The connector then retries the next record until it is accepted or the connector is restarted.
+  // If a source's value exceeds a quarter of LogOptions::max_write_bytes, it is split into several
+  // dead letters, whose header `__dlq.errors.part` is "1/3", "2/3" and so on.
   std::string dead_letter_topic = {};
   // The delay before a retry. It doubles after each further error, up to a minute. Default 1 s; 1
   // ms to 1 min.
   absl::Duration retry_backoff = absl::Seconds(1);
   // For sinks: the maximum number of records in one Put. Default 500; 1 to 100,000.
   int32_t max_poll_records = 500;
+  // True: while another connector has the name, this one waits in the state kFollowing, and takes
+  // over when the other is closed or its process exits. Every worker of a service can then start
+  // the connector. Default false: Start fails, and a connector that has been replaced stops.
+  bool standby = false;
 };
 
 // The status of a connector, for logging, alerts and metrics.
@@ -164,7 +192,7 @@ struct ConnectorDescription {
   enum class State {
     kRunning,    // copying records, or waiting for new ones
     kRetrying,   // the last call, or some of the records, failed; it is retrying
-    kFollowing,  // the log is a follower (see Replica); the leader's connector does the work
+    kFollowing,  // another connector does the work: this is a standby, or the log is a follower
     kClosed,     // the connector or its log was closed, or another connector replaced it
   };
   State state = State::kClosed;  // the current state
@@ -172,7 +200,7 @@ struct ConnectorDescription {
   absl::Time since = {};         // when it entered this state
   int64_t records = 0;           // records stored since the start, excluding dead letters
   int64_t dead_letters = 0;      // records permanently rejected since the start
-  int64_t lag = 0;               // for a sink: offsets not yet stored in the target
+  int64_t lag = 0;               // a sink's unstored offsets, or a source's remaining records
   absl::Time last_record = absl::InfinitePast();  // when it last stored a record
   std::string warning = {};  // the task's most recent warning since the connector was started
 };
@@ -210,9 +238,9 @@ class Connector {
   // Returns the current status. Does not block on I/O.
   ConnectorDescription Describe() const;
   // Waits until all data that was available at the time of the call is stored at the destination.
-  // Use it in tests and before a shutdown. Cuts short a retry backoff. DeadlineExceeded (kTimedOut:
-  // the message contains the last error); FailedPrecondition (kClosed; kGroupActive: it was
-  // replaced; kInCallback: called from its task).
+  // Use it in tests and before a shutdown. Cuts short a retry backoff. A standby first waits until
+  // it is active. DeadlineExceeded (kTimedOut: the message contains the last error);
+  // FailedPrecondition (kClosed; kGroupActive: it was replaced; kInCallback: called from its task).
   [[nodiscard]] absl::Status CatchUp(absl::Duration timeout);
   // Stops the connector after its current call. Nothing is lost: the next connector with this name
   // resumes at the same position. Closing it again is OK. FailedPrecondition (kInCallback: called

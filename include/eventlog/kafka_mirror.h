@@ -33,6 +33,8 @@ struct KafkaMirrorOptions {
   // The replication factor of the topics that the mirror creates. -1: the cluster's default.
   // Default -1; 1 or more, or -1.
   int32_t replication_factor = -1;
+  // As in ConnectorOptions: wait while another mirror of this log has the name. Default false.
+  bool standby = false;
 };
 
 // The status of a mirror.

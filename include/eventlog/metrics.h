@@ -24,7 +24,8 @@ namespace eventlog::inline v1 {
 // - eventlog_sync_duration_seconds: a histogram of the fsyncs that appends wait for.
 // - eventlog_connector_running{connector}: 1, or 0 while a Connector is retrying after an error.
 //   eventlog_connector_records_total and eventlog_connector_dead_letters_total count from the
-//   connector's start.
+//   connector's start. An active outbox also has eventlog_connector_backlog, its pending rows, and
+//   eventlog_connector_backlog_age_seconds, the age of the oldest.
 // - eventlog_poisoned: 1 while appends fail until Log::Reopen, otherwise 0.
 // - eventlog_storage_errors_total{kind}: a counter of the errors since Log::Open, in calls and in
 //   background tasks. `kind` is `disk_full` or `io` for failed file operations, and `corruption`

@@ -29,8 +29,12 @@ struct PostgresOutboxOptions {
   // schema unless that is `public`: "shop.outbox". A missing table is created with
   // PostgresOutboxSchema.
   std::string table = "eventlog_outbox";
-  // How often to poll for new events. Default 100 ms; 1 ms to 1 min.
+  // How often to poll for new events. The commit of an AppendToOutbox also wakes the relay, unless
+  // the server allows prepared transactions. Default 100 ms; 1 ms to 1 min.
   absl::Duration poll_interval = absl::Milliseconds(100);
+  // Whether each record gets the header `id`, unless it has one. The ID is unique, and stays the
+  // same in mirrors and after a restore, so receivers can deduplicate by it. Default false.
+  bool add_id = false;
 };
 
 // Returns a source for Connector::Start that writes each committed event to the log exactly once,

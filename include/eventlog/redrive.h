@@ -20,6 +20,10 @@ struct RedriveOptions {
   // Called on the calling thread for each dead letter that is kept, with its new position in the
   // dead-letter topic and the reason.
   std::function<void(const TopicPartitionOffset&, const absl::Status&)> on_kept = {};
+  // True: `group` is a Connector. The dead letters of a sink are then delivered to that sink only,
+  // as soon as it runs. Those of a source are appended to their topics in either case. Default
+  // false.
+  bool connector = false;
 };
 
 // The number of dead letters that Redrive has processed.

@@ -28,16 +28,33 @@ struct SqliteOutboxOptions {
   // The name of the connector, and of the group that stores its position in the log. Each database
   // needs its own name.
   std::string name = "sqlite-outbox";
-  // How often to poll for events that were not added by Append. Default 100 ms; 1 ms to 1 min.
+  // How often to poll for events. A commit of any process also wakes the relay, unless the system's
+  // limit of inotify instances is reached. Default 100 ms; 1 ms to 1 min.
   absl::Duration poll_interval = absl::Milliseconds(100);
+  // As in ConnectorOptions: with `standby`, every worker of a service can open the outbox. One of
+  // them relays, and Append works in all. Default false.
+  bool standby = false;
+  // As in ConnectorOptions: the topic for rows that the log rejects, such as an oversized one from
+  // an INSERT. Default: none, so such a row blocks the later ones.
+  std::string dead_letter_topic = {};
+  // Whether each record gets the header `id`, unless it has one. The ID is unique, and stays the
+  // same in mirrors and after a restore, so receivers can deduplicate by it. Default false.
+  bool add_id = false;
+  // Whether the relay deletes the relayed rows itself, for applications that use only INSERT. It
+  // then writes to the database, so other writers need a busy timeout and BEGIN IMMEDIATE. Default
+  // false.
+  bool delete_relayed = false;
 };
+
+// Returns the SQL that creates the outbox table, for a migration. It is idempotent.
+std::string SqliteOutboxSchema();
 
 // Relays the rows of the table `eventlog_outbox` to the log, each exactly once and in commit order.
 // The rows of one transaction may be split across several writes.
 //
 // It syncs the database before it writes to the log, even if the application does not
-// (synchronous=NORMAL), so the log never has an event whose transaction was lost to power loss. It
-// never writes to the database, so it never causes SQLITE_BUSY in your statements. Thread-safe;
+// (synchronous=NORMAL), so the log never has an event whose transaction was lost to power loss. By
+// default it never writes to the database, so it causes no SQLITE_BUSY in your code. Thread-safe;
 // movable while no method runs. Close your last connection after this object, because the outbox
 // cannot do what SQLite does on the last close: move the -wal file into the database.
 class SqliteOutbox {
@@ -45,7 +62,7 @@ class SqliteOutbox {
   // Opens the outbox. Creates the table if it is missing, which is its only write, and waits up to
   // 5 s for other writers. FailedPrecondition: the database is not in WAL mode; or the log's events
   // do not match the database because one of the two was restored from a backup, and the message
-  // explains how to proceed; or (kGroupActive) the database or the name is in use. NotFound: the
+  // explains how to proceed; or (kGroupActive, without `standby`) the name is in use. NotFound: the
   // database does not exist. InvalidArgument (kInvalidOption). Other errors as Connector::Start and
   // Append.
   [[nodiscard]] static absl::StatusOr<SqliteOutbox> Open(Log& log,
@@ -58,7 +75,7 @@ class SqliteOutbox {
 
   // Adds the record to the open transaction of `database`, or in its own transaction if none is
   // open. The record reaches the log when the transaction commits, and never if it rolls back. The
-  // key determines its partition. Also deletes rows that were already relayed.
+  // key determines its partition. Also deletes up to 1,000 rows that were already relayed.
   //
   // InvalidArgument: the log would reject the record (kInvalidTopicName, kRecordTooLarge,
   // kInvalidOption: it sets partition, expected_version or expected_offset). Unavailable:

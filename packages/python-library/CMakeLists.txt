@@ -3,7 +3,7 @@
 # and from_source/ builds the module for `pip install`.
 set(package ${PROJECT_BINARY_DIR}/python/eventlog)
 file(GLOB_RECURSE files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/eventlog
-  eventlog/*.py eventlog/*.pyi eventlog/py.typed)
+  eventlog/*.py eventlog/*.pyi eventlog/*.sql eventlog/py.typed)
 foreach(file IN LISTS files)
   cmake_path(GET file PARENT_PATH folder)
   file(MAKE_DIRECTORY ${package}/${folder})

@@ -13,7 +13,7 @@ namespace {
 
 std::string Quoted(std::optional<std::string_view> bytes) {
   if (!bytes.has_value()) return "null";
-  return '"' + absl::CHexEscape({bytes->data(), bytes->size()}) + '"';
+  return fmt::format("\"{}\"", absl::CHexEscape({bytes->data(), bytes->size()}));
 }
 
 }  // namespace

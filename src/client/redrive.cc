@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "client/handle_access.h"
+#include "client/redrive_topic.h"
 #include "client/redriven_jobs.h"
 #include "engine/topic_state.h"
 #include "eventlog/dead_letter.h"
@@ -167,6 +168,10 @@ class Redriver {
       return internal::MakeError(absl::StatusCode::kInvalidArgument,
                                  fmt::format("the dead letter belongs to topic {}", *name));
     }
+    // A record of a source was never in a partition.
+    const bool is_from_source = record.partition == kAnyPartition;
+    if (options_.connector && !is_from_source) return AddForSink(letter, batch);
+    if (is_from_source) EVENTLOG_RETURN_IF_ERROR(log_->OpenTopic(*name));
     EVENTLOG_ASSIGN_OR_RETURN(const TopicDescription known, log_->DescribeTopic(*name));
     EVENTLOG_ASSIGN_OR_RETURN(const Topic target, log_->OpenTopic(known.name));
     if (known.options.key_index == true && !record.key.is_null()) {
@@ -179,6 +184,15 @@ class Redriver {
     }
     record.headers = headers;
     batch->Append(target, record);
+    return absl::OkStatus();
+  }
+
+  absl::Status AddForSink(const RecordView& letter, WriteBatch* batch) const {
+    const TopicOptions options = {.retention = absl::Hours(24),
+                                  .retain_for_groups = {options_.group}};
+    EVENTLOG_ASSIGN_OR_RETURN(const Topic topic,
+                              log_->OpenTopic(internal::RedriveTopicOf(letters_.name()), options));
+    batch->Append(topic, letter);
     return absl::OkStatus();
   }
 

@@ -166,18 +166,25 @@ std::string TextOfGroups(Engine* engine) {
 std::string TextOfConnectors(const std::vector<ConnectorCounts>& connectors) {
   if (connectors.empty()) return {};
   Metric running("eventlog_connector_running", "gauge",
-                 "1 if the connector is running, 0 if it is retrying after an error.");
+                 "1 if the connector is running or a standby, 0 if it is retrying after an error.");
   Metric records("eventlog_connector_records_total", "counter",
                  "Records that the connector has transferred.");
   Metric refused("eventlog_connector_dead_letters_total", "counter",
                  "Records that the connector's target has permanently rejected.");
+  Metric backlog("eventlog_connector_backlog", "gauge",
+                 "Records of the source, such as outbox rows, that are not in the log yet.");
+  Metric age("eventlog_connector_backlog_age_seconds", "gauge",
+             "Age of the oldest record of the source that is not in the log yet.");
   for (const ConnectorCounts& each : connectors) {
     const Metric::Labels name = {NameLabel("connector", each.name)};
     running.Add(name, each.is_running ? 1 : 0);
     records.Add(name, each.records);
     refused.Add(name, each.dead_letters);
+    if (!each.backlog.has_value()) continue;
+    backlog.Add(name, *each.backlog);
+    age.Add(name, each.backlog_age_seconds);
   }
-  return running.Text() + records.Text() + refused.Text();
+  return running.Text() + records.Text() + refused.Text() + backlog.Text() + age.Text();
 }
 
 std::string TextOfSharing(const Engine& engine) {

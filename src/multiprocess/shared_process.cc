@@ -176,6 +176,7 @@ absl::Status SharedProcess::HandleFailedAttempt(const absl::Status& failed, Sear
 absl::Duration SharedProcess::ListenerTimeout() const {
   // An owner whose socket was removed listens again at its next check.
   const LogOptions& options = engine_->options();
+  if (!options.may_own) return OpenTimeout();
   const bool has_owner = Presence(SegmentsDirectory(options.directory)).HasOthersThan({});
   return std::max(has_owner ? 2 * times_.check_interval : times_.for_listener,
                   options.lock_timeout);
@@ -189,6 +190,11 @@ absl::Status SharedProcess::TryToOwn(Search* search) {
   EVENTLOG_RETURN_IF_ERROR(CheckNotMoved());
   if (!search->is_opening) EVENTLOG_RETURN_IF_ERROR(CheckNotRemoved());
   const LogOptions& options = engine_->options();
+  if (!options.may_own) {
+    search->locked = MakeError(ErrorReason::kTimedOut,
+                               options.directory + " has no owner, and may_own is false here");
+    return absl::UnavailableError("");
+  }
   auto locked =
       LockLogDirectory(options, search->is_opening ? options.open_mode : OpenMode::kExisting);
   // If root opens another user's log, it may only be a guest. As the owner it would create files

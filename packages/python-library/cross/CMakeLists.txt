@@ -7,6 +7,7 @@ add_link_options(-s)
 include(../../cross.cmake)
 
 set(EVENTLOG_PRECOMPILE OFF CACHE BOOL "")  # zig cannot precompile headers
+set(EVENTLOG_UNITY_BYTES "" CACHE STRING "")  # small units are optimized best
 add_subdirectory(../../.. eventlog EXCLUDE_FROM_ALL)
 get_directory_property(eventlog_VERSION DIRECTORY ../../.. DEFINITION PROJECT_VERSION)
 add_subdirectory(../native native)

@@ -24,19 +24,22 @@ Rules for the whole package:
 from typing import Final
 
 from eventlog import _core
-from eventlog._arguments import Bytes, Durability, Headers, Place, Value
-from eventlog._attempt import Hook
-from eventlog._consumer import Consumer
+from eventlog._api.log import Log, memory, open, restore
+from eventlog._api.queue import Queue
+from eventlog._api.write import Write
+from eventlog._base.arguments import Bytes, Durability, Headers, Place, Value
+from eventlog._base.errors import Closed, Conflict, Error, NoResult, Reason, Reject, TimeLimitExceeded
+from eventlog._base.time import Duration
+from eventlog._connect.database import Database
+from eventlog._connect.inbox import Inbox
+from eventlog._connect.outbox import Backlog, Outbox
 from eventlog._core import DELETE, Record
-from eventlog._errors import Closed, Conflict, Error, NoResult, Reason, Reject, TimeLimitExceeded
-from eventlog._job import Job, current_job
-from eventlog._job_ref import JobCounts, JobRef, JobState
-from eventlog._log import Log, memory, open, restore
-from eventlog._queue import Queue
-from eventlog._task import Task, TrackedTask
-from eventlog._time import Duration
-from eventlog._topic import NEW, NO_RECORD, Topic
-from eventlog._write import Write
+from eventlog._jobs.job import Job, current_job
+from eventlog._jobs.job_ref import JobCounts, JobRef, JobState
+from eventlog._jobs.task import Task, TrackedTask
+from eventlog._topics.consumer import Consumer
+from eventlog._topics.topic import NEW, NO_RECORD, Topic
+from eventlog._worker.attempt import Hook
 
 __version__: Final[str] = _core.VERSION
 
@@ -44,21 +47,25 @@ __all__ = [
     "DELETE",
     "NEW",
     "NO_RECORD",
+    "Backlog",
     "Bytes",
     "Closed",
     "Conflict",
     "Consumer",
+    "Database",
     "Durability",
     "Duration",
     "Error",
     "Headers",
     "Hook",
+    "Inbox",
     "Job",
     "JobCounts",
     "JobRef",
     "JobState",
     "Log",
     "NoResult",
+    "Outbox",
     "Place",
     "Queue",
     "Reason",
@@ -78,7 +85,7 @@ __all__ = [
 
 # Tracebacks and `help` show the names that users import.
 for _kind in (
-    Closed, Conflict, Consumer, Error, Job, JobCounts, JobRef, Log, NoResult, Queue, Record, Reject, Task,
-    TimeLimitExceeded, Topic, TrackedTask, Write,
+    Backlog, Closed, Conflict, Consumer, Error, Inbox, Job, JobCounts, JobRef, Log, NoResult, Outbox, Queue, Record,
+    Reject, Task, TimeLimitExceeded, Topic, TrackedTask, Write,
 ):  # fmt: skip
     _kind.__module__ = __name__

@@ -13,6 +13,7 @@ add_link_options(-static-libstdc++ -s)
 set(libraries ${TOOLS}/libraries)
 include(../../bundled_libraries.cmake)
 
+set(EVENTLOG_UNITY_BYTES "" CACHE STRING "")  # small units are optimized best
 add_subdirectory(../../.. eventlog EXCLUDE_FROM_ALL)
 get_directory_property(eventlog_VERSION DIRECTORY ../../.. DEFINITION PROJECT_VERSION)
 add_subdirectory(../native native)

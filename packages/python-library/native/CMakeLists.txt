@@ -18,8 +18,8 @@ function(eventlog_python_module target file headers nanobind)
     target_compile_definitions(${target}_nanobind PUBLIC NB_FREE_THREADED)
   endif()
 
-  set(sources calls.cc consumer.cc events.cc jobs.cc log.cc module.cc process.cc queue.cc records.cc
-    topic.cc write.cc)
+  set(sources calls.cc connector.cc consumer.cc events.cc jobs.cc log.cc module.cc process.cc
+    queue.cc records.cc topic.cc write.cc)
   if(WIN32)
     list(APPEND sources windows/system.cc)
   elseif(APPLE)

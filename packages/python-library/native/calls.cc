@@ -19,7 +19,7 @@ nb::object ToException(const absl::Status& error) {
   const ErrorReason reason = ReasonOf(error);
   const std::string name = reason == ErrorReason::kNone ? absl::StatusCodeToString(error.code())
                                                         : std::string(ErrorReasonName(reason));
-  return nb::module_::import_("eventlog._errors")
+  return nb::module_::import_("eventlog._base.errors")
       .attr("from_library")(name, ToText({error.message().data(), error.message().size()}),
                             ActualOffset(error));
 }
@@ -36,7 +36,7 @@ bool GilRelease::GivesUp() {
   bool gives_up = true;
   try {
     gives_up = PyErr_CheckSignals() != 0 ||
-               nb::cast<bool>(nb::module_::import_("eventlog._waiting").attr("gives_up")());
+               nb::cast<bool>(nb::module_::import_("eventlog._base.waiting").attr("gives_up")());
   } catch (nb::python_error& error) {
     error.restore();
   }

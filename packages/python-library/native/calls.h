@@ -25,7 +25,7 @@ namespace nb = nanobind;
 // Decodes UTF-8. Invalid bytes are preserved with surrogateescape, as in file names.
 nb::str ToText(std::string_view bytes);
 
-// Returns the Python exception for an error, as built by _errors.py.
+// Returns the Python exception for an error, as built by errors.py.
 nb::object ToException(const absl::Status& error);
 // Raises that exception unless the status is OK.
 void Check(const absl::Status& status);
@@ -46,7 +46,7 @@ class GilRelease {
   GilRelease(const GilRelease&) = delete;
   GilRelease& operator=(const GilRelease&) = delete;
 
-  // Called while waiting for another process: runs pending signal handlers, and asks _waiting.py
+  // Called while waiting for another process: runs pending signal handlers, and asks waiting.py
   // whether to give up. Also returns true after an exception, which remains set.
   bool GivesUp();
 

@@ -21,6 +21,10 @@ absl::Status CommitBeginning(Consumer* consumer) {
   return committed.size() < consumer->Assignment().size() ? consumer->Commit() : absl::OkStatus();
 }
 
+IsolationLevel ToIsolation(bool read_committed) {
+  return read_committed ? IsolationLevel::kReadCommitted : IsolationLevel::kReadUncommitted;
+}
+
 class Reader {
  public:
   Reader(OpenLog& open, const ConsumerOptions& options)
@@ -72,6 +76,25 @@ class Reader {
     last_ = nb::list();
   }
 
+  // Resumes at stored offsets, and at the start of the other partitions.
+  void Resume(const std::vector<TopicPartitionOffset>& offsets) {
+    Run([&]() -> absl::Status {
+      EVENTLOG_RETURN_IF_ERROR(consumer_.Seek(OffsetSpec::Earliest()));
+      return consumer_.Seek(offsets);
+    });
+  }
+
+  std::vector<TopicPartitionOffset> Positions() {
+    return Run([&]() -> absl::StatusOr<std::vector<TopicPartitionOffset>> {
+      std::vector<TopicPartitionOffset> positions;
+      for (const TopicPartition& partition : consumer_.Assignment()) {
+        EVENTLOG_ASSIGN_OR_RETURN(const int64_t offset, consumer_.Position(partition));
+        positions.push_back({partition.topic, partition.partition, offset});
+      }
+      return positions;
+    });
+  }
+
   void CommitPositions() {
     Run([&] { return consumer_.Commit(); });
   }
@@ -105,21 +128,36 @@ void BindConsumer(nb::module_& module) {
   nb::class_<Reader>(module, "Consumer")
       .def_static(
           "read",
-          [](OpenLog& open, Topics topics, OffsetSpec from, std::optional<OffsetSpec> until) {
-            return new Reader(open, {.topics = topics, .from = from, .until = until});
+          [](OpenLog& open, Topics topics, OffsetSpec from, std::optional<OffsetSpec> until,
+             bool read_committed) {
+            return new Reader(open, {.topics = topics,
+                                     .from = from,
+                                     .until = until,
+                                     .isolation_level = ToIsolation(read_committed)});
           },
-          nb::arg(), nb::arg(), nb::arg(), nb::arg().none(), nb::keep_alive<0, 1>())
+          nb::arg(), nb::arg(), nb::arg(), nb::arg().none(), nb::arg(), nb::keep_alive<0, 1>())
       .def_static(
           "join",
-          [](OpenLog& open, const std::string& group, Topics topics, bool at_end, bool share) {
-            return new Reader(open,
-                              {.group = group,
-                               .topics = topics,
-                               .auto_offset_reset =
-                                   at_end ? AutoOffsetReset::kLatest : AutoOffsetReset::kEarliest,
-                               .assignor = share ? Assignor::kUniform : Assignor::kExclusive});
+          [](OpenLog& open, const std::string& group, Topics topics, bool at_end, bool share,
+             bool read_committed) {
+            return new Reader(open, {.group = group,
+                                     .topics = topics,
+                                     .auto_offset_reset = at_end ? AutoOffsetReset::kLatest
+                                                                 : AutoOffsetReset::kEarliest,
+                                     .assignor = share ? Assignor::kUniform : Assignor::kExclusive,
+                                     .isolation_level = ToIsolation(read_committed)});
           },
           nb::keep_alive<0, 1>())
+      .def_static(
+          "for_sink",
+          [](OpenLog& open, Topics topics) {
+            return new Reader(open, {.topics = topics,
+                                     .auto_offset_reset = AutoOffsetReset::kNone,
+                                     .isolation_level = IsolationLevel::kReadCommitted});
+          },
+          nb::keep_alive<0, 1>())
+      .def("positions", &Reader::Positions)
+      .def("resume", &Reader::Resume)
       .def("poll", &Reader::Poll)
       .def("commit", &Reader::Commit)
       .def("commit_positions", &Reader::CommitPositions)

@@ -34,8 +34,10 @@ nb::tuple CountJobs(const JobQueue& jobs) {
   return nb::make_tuple(counts.delayed, counts.waiting, counts.running);
 }
 
-int64_t RedriveJobs(OpenLog& open, const std::string& group, const std::string& topic) {
-  return Run([&] { return Redrive(&open.log, {.group = group, .topic = topic}); }).moved;
+int64_t RedriveJobs(OpenLog& open, const std::string& group, const std::string& topic,
+                    bool is_connector) {
+  const RedriveOptions options = {.group = group, .topic = topic, .connector = is_connector};
+  return Run([&] { return Redrive(&open.log, options); }).moved;
 }
 
 void BindJobDescription(nb::module_& module) {

@@ -19,7 +19,8 @@ using Configs = std::vector<std::pair<std::string, std::string>>;
 std::string ToPath(const nb::bytes& path) { return {path.c_str(), path.size()}; }
 
 OpenLog OpenDirectory(const Events& events, const nb::bytes& directory, const std::string& mode,
-                      bool shared, double timeout_seconds, const std::string& repair) {
+                      bool shared, bool may_own, double timeout_seconds,
+                      const std::string& repair) {
   const LogOptions options = {
       .directory = ToPath(directory),
       .open_mode = mode == "read"       ? OpenMode::kReadOnly
@@ -31,6 +32,7 @@ OpenLog OpenDirectory(const Events& events, const nb::bytes& directory, const st
       .observer = events.observer(),
       .lock_timeout = absl::Seconds(timeout_seconds),
       .shared = shared,
+      .may_own = may_own,
   };
   return {nullptr, Run([&] { return Log::Open(options); })};
 }
@@ -77,7 +79,7 @@ void Reset(OpenLog& open, const std::string& group, const std::string& name, Off
   });
 }
 
-// Returns the fields of TopicSettings in _retention.py.
+// Returns the fields of TopicSettings in retention.py.
 nb::tuple TopicSettings(OpenLog& open, const std::string& name) {
   const TopicOptions options = Run([&] { return open.log.DescribeTopic(name); }).options;
   return nb::make_tuple(absl::ToDoubleSeconds(options.retention.value_or(absl::InfiniteDuration())),
@@ -160,6 +162,14 @@ void BindLog(nb::module_& module) {
       .def("topic_settings", TopicSettings)
       .def("fetch", Fetch)
       .def("committed", Committed)
+      .def("positions",
+           [](OpenLog& open, Name group) {
+             return Run([&] { return open.log.CommittedOffsets(group); });
+           })
+      .def("topic_id",
+           [](OpenLog& open, Name name) {
+             return Run([&] { return open.log.DescribeTopic(name); }).topic_id;
+           })
       .def("lag", Lag)
       .def("reset", Reset)
       .def("backup",

@@ -1,6 +1,7 @@
 // eventlog._core: one-to-one bindings of the library's calls. _core.pyi declares their types, and
 // the other Python modules build the public API on them.
 #include "calls.h"
+#include "connector.h"
 #include "consumer.h"
 #include "events.h"
 #include "jobs.h"
@@ -21,6 +22,7 @@ NB_MODULE(_core, module) {
   BindEvents(module);
   BindLog(module);
   BindTopic(module);
+  BindConnector(module);
   BindConsumer(module);
   BindQueue(module);
   BindJobs(module);

@@ -19,7 +19,7 @@ nb::object Owned(PyObject* result) {
 // Not a static initializer: an import may release the GIL, and another thread would then deadlock.
 nb::handle Times() {
   static PyObject* module = nullptr;
-  if (module == nullptr) module = nb::module_::import_("eventlog._time").release().ptr();
+  if (module == nullptr) module = nb::module_::import_("eventlog._base.time").release().ptr();
   return module;
 }
 
@@ -136,6 +136,21 @@ Draft::Draft(nb::handle value, nb::handle key, nb::handle headers, nb::handle ti
   if (!expected_version.is_none()) fields_.expected_version = ToVersion(expected_version);
 }
 
+Draft Draft::Verbatim(nb::handle key, nb::handle value, nb::handle headers,
+                      std::optional<int64_t> millis) {
+  const auto to_bytes = [](nb::handle from) {
+    return from.is_none() ? Bytes() : Bytes(from, "a field");
+  };
+  Draft draft;
+  draft.contents_.key = to_bytes(key);
+  draft.contents_.value = to_bytes(value);
+  for (const nb::handle pair : headers) {
+    draft.headers_.Add(to_bytes(pair[0]).view().view(), to_bytes(pair[1]).view());
+  }
+  if (millis.has_value()) draft.fields_.timestamp = absl::FromUnixMillis(*millis);
+  return draft;
+}
+
 ProducerRecord Draft::view() const {
   ProducerRecord record = fields_;
   record.key = contents_.key.view();
@@ -202,7 +217,8 @@ void BindRecords(nb::module_& module) {
   using Any = nb::handle;
   const auto any = nb::arg().none();
   nb::class_<Draft>(module, "Draft")
-      .def(nb::init<Any, Any, Any, Any, Any, Any>(), any, any, any, any, any, any);
+      .def(nb::init<Any, Any, Any, Any, Any, Any>(), any, any, any, any, any, any)
+      .def_static("verbatim", Draft::Verbatim, any, any, any, any);
 
   static PyType_Slot slots[] = {{Py_bf_getbuffer, reinterpret_cast<void*>(GetBuffer)},
                                 {0, nullptr}};

@@ -31,6 +31,7 @@ class Bytes {
 
 // The validated key and value of a record to append.
 struct KeyAndValue {
+  KeyAndValue() = default;
   KeyAndValue(nb::handle its_key, nb::handle its_value);
 
   Bytes key;
@@ -42,10 +43,16 @@ class Draft {
  public:
   Draft(nb::handle value, nb::handle key, nb::handle headers, nb::handle timestamp,
         nb::handle partition, nb::handle expected_version);
+  // For stored data, in which any field and any header's value may be None. The time is in Unix
+  // milliseconds.
+  static Draft Verbatim(nb::handle key, nb::handle value, nb::handle headers,
+                        std::optional<int64_t> millis);
   // Valid as long as this object. Needs no GIL.
   ProducerRecord view() const;
 
  private:
+  Draft() = default;
+
   KeyAndValue contents_;
   Headers headers_;
   ProducerRecord fields_;  // without the views

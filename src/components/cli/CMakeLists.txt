@@ -60,7 +60,8 @@ target_link_libraries(eventlog_tool PRIVATE
 target_compile_definitions(eventlog_tool PRIVATE EVENTLOG_VERSION="${PROJECT_VERSION}")
 if(EVENTLOG_BUILD_KAFKA)
   target_sources(eventlog_tool PRIVATE
-    command_line_serve.cc connectors.cc console_command.cc serve_command.cc)
+    command_line_connect.cc command_line_serve.cc connect_command.cc connectors.cc
+    console_command.cc serve_command.cc)
   target_link_libraries(eventlog_tool PRIVATE
     eventlog::kafka eventlog::connect eventlog_net ${pipeline})
   target_compile_definitions(eventlog_tool PRIVATE EVENTLOG_HAS_KAFKA)

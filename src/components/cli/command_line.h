@@ -38,6 +38,7 @@ void AddMirror(CLI::App* app, Action* action);
 void AddHandOver(CLI::App* app, Action* action);
 void AddMaintain(CLI::App* app, Action* action);
 void AddBench(CLI::App* app, Action* action);
+void AddConnectorCommands(CLI::App* app, Action* action);
 void AddConsole(CLI::App* app, Action* action);
 // Registers `serve`. `words` are the arguments after --, which form the command that it runs as a
 // child process.

@@ -62,7 +62,7 @@ void AddConsole(CLI::App* app, Action* action) {
   CLI::App* sub = AddLogCommand(
       app, "console", "Browse a log's records and group offsets in a web browser",
       "Prints the console's URL and runs until Ctrl-C. Works while another process has the log\n"
-      "open. This console is read-only: to reset a group, use that process's own console.\n"
+      "open. Without --shared, this console is read-only.\n"
       "Examples:\n"
       "  eventlog console shop\n"
       "  eventlog console shop --listen 127.0.0.1:8080",
@@ -72,6 +72,9 @@ void AddConsole(CLI::App* app, Action* action) {
          "Local address to listen on; other machines cannot connect (default: any free port)")
       ->type_name("ADDRESS:PORT");
   sub->add_option("--console-url", command.url, kProxyUrl)->type_name("URL");
+  sub->add_flag(
+      "--shared", command.shared,
+      "Open the log in shared mode, so that the console can reset groups and cancel jobs");
 }
 
 void AddServe(CLI::App* app, std::vector<std::string> words, Action* action) {
@@ -82,8 +85,7 @@ void AddServe(CLI::App* app, std::vector<std::string> words, Action* action) {
       "Prints the address to use as bootstrap.servers, and runs until SIGINT or SIGTERM, or until\n"
       "the reader of its standard output exits. If a COMMAND is given, runs it with the address\n"
       "in KAFKA_BOOTSTRAP_SERVERS, stops when it exits, and returns its exit code.\n"
-      "Needs exclusive access to DIR, unless --read-only is given. It cannot share the log with\n"
-      "another process, such as a Python application; connect that process with a Kafka client.\n"
+      "Needs exclusive access to DIR, unless --shared or --read-only is given.\n"
       "Examples:\n"
       "  eventlog serve shop --listen 127.0.0.1:9092\n"
       "  eventlog serve --memory --topic orders:4 -- pytest tests",
@@ -91,6 +93,9 @@ void AddServe(CLI::App* app, std::vector<std::string> words, Action* action) {
   sub->add_option("DIR", command.first, "Log directory (omit with --memory)");
   sub->add_option("COMMAND", command.others, "Command to run against this broker, given after --");
   sub->add_flag("--memory", command.memory, "Serve an in-memory log that is discarded on exit");
+  sub->add_flag("--shared", command.shared,
+                "Share the log with Python and other shared-mode processes; if one of them is the "
+                "owner, wait until it exits");
   sub->add_flag("--read-only", command.read_only,
                 "Serve the log read-only, while another process may write to it");
   sub->add_flag("--console", command.console,

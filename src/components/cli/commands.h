@@ -77,7 +77,8 @@ absl::StatusOr<int> RunQueueReset(const GroupResetCommand& command, Output* outp
 struct QueueRedriveCommand {
   std::string directory = {};
   std::string queue = {};
-  std::string from = {};  // dead-letter topic; empty: "<queue>.dead-letters"
+  std::string from = {};      // dead-letter topic; empty: "<queue>.dead-letters"
+  bool is_connector = false;  // `queue` names a connector
 };
 // Appends dead-lettered records to their original topics again, and deletes the dead letters.
 absl::StatusOr<int> RunQueueRedrive(const QueueRedriveCommand& command, Output* output);
@@ -264,6 +265,7 @@ struct ConsoleCommand {
   std::string directory = {};
   std::string listen = "127.0.0.1:0";
   std::string url = {};  // public URL, if behind a proxy
+  bool shared = false;
 };
 // Serves the web console until SIGINT or SIGTERM, and then shuts down cleanly.
 absl::StatusOr<int> RunConsole(const ConsoleCommand& command, Output* output);
@@ -289,8 +291,24 @@ struct HandOverCommand {
 // that step the application may still have the log open.
 absl::StatusOr<int> RunHandOver(const HandOverCommand& command, Output* output);
 
+struct ConnectCommand {
+  std::string directory = {};
+  std::string pipeline_file = {};
+  std::string metrics = {};  // the address at which to serve them
+  bool check = false;
+};
+// Runs a pipeline file until SIGINT or SIGTERM.
+absl::StatusOr<int> RunConnect(const ConnectCommand& command, Output* output);
+
+struct OutboxSchemaCommand {
+  bool is_postgres = false;
+  std::string table = "eventlog_outbox";
+};
+absl::StatusOr<int> RunOutboxSchema(const OutboxSchemaCommand& command, Output* output);
+
 struct ServeCommand {
   bool memory = false;
+  bool shared = false;
   bool read_only = false;
   std::vector<std::string> topics = {};  // topics to create, each as "name:partitions"
   // First positional argument: the log directory, or with `memory`, the child command's name.

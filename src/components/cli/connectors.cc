@@ -22,7 +22,9 @@ std::string TextOf(const ConnectorDescription& description) {
       }
       return fmt::format("retrying: {}", std::string(description.error.message()));
     case ConnectorDescription::State::kFollowing:
-      return "waiting for this replica to become the leader";
+      return ReasonOf(description.error) == ErrorReason::kGroupActive
+                 ? "standby, because another process runs it"
+                 : "waiting for this replica to become the leader";
     case ConnectorDescription::State::kClosed:
       break;
   }
@@ -35,7 +37,7 @@ absl::StatusOr<Connectors> Connectors::Start(const pipeline::Pipeline& pipeline,
   Connectors connectors;
   for (const pipeline::Plan& plan : pipeline.connectors) {
     if (!plan.start) continue;
-    auto started = plan.start(log);
+    auto started = plan.start(log, log.options().shared);
     if (!started.ok()) {
       return absl::Status(
           started.status().code(),

@@ -1,4 +1,4 @@
-// Runs the connectors of `serve --connect` and reports their status.
+// Runs the connectors of a pipeline file, and reports their status.
 #pragma once
 
 #include <map>
@@ -16,7 +16,8 @@ namespace eventlog::inline v1::cli {
 
 class Connectors {
  public:
-  // Starts all connectors. An error names the connector that failed to start.
+  // Starts all connectors, as standbys if the log is shared. An error names the connector that
+  // failed to start.
   static absl::StatusOr<Connectors> Start(const pipeline::Pipeline& pipeline, Log& log);
 
   // Prints the state and any error of each connector to standard error, if they have changed since

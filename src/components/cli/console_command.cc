@@ -9,7 +9,10 @@ namespace eventlog::inline v1::cli {
 
 absl::StatusOr<int> RunConsole(const ConsoleCommand& command, Output* output) {
   StopOnSignals();
-  EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenToRead(command.directory));
+  const LogOptions shared = {
+      .directory = command.directory, .open_mode = OpenMode::kExisting, .shared = true};
+  EVENTLOG_ASSIGN_OR_RETURN(Log log,
+                            command.shared ? OpenToRun(shared) : OpenToRead(command.directory));
   const Log shown = log.NewHandle();
   EVENTLOG_ASSIGN_OR_RETURN(
       const auto server, kafka::ConsoleServer::Start(std::move(log), command.listen, command.url));

@@ -84,6 +84,7 @@ int Main(int argc, char** argv) {
   AddMaintain(&app, &action);
   AddBench(&app, &action);
 #ifdef EVENTLOG_HAS_KAFKA
+  AddConnectorCommands(&app, &action);
   AddConsole(&app, &action);
   AddServe(&app, TakeServedCommand(&argc, argv), &action);
   // Register Kafka's compression codecs, so that every command can read batches that Kafka clients

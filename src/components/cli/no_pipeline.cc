@@ -2,11 +2,20 @@
 #include "pipeline/pipeline.h"
 
 namespace eventlog::inline v1::pipeline {
+namespace {
 
-absl::StatusOr<Pipeline> ReadPipeline(const std::string& /*file*/) {
+absl::Status NoConnectors() {
   return absl::UnimplementedError(
       "this executable was built without connectors; install the package eventlog-full, or build "
       "from source (docs/howto/build.md)");
+}
+
+}  // namespace
+
+absl::StatusOr<Pipeline> ReadPipeline(const std::string& /*file*/) { return NoConnectors(); }
+
+absl::StatusOr<std::string> OutboxSchema(const std::optional<std::string>& /*postgres_table*/) {
+  return NoConnectors();
 }
 
 }  // namespace eventlog::inline v1::pipeline

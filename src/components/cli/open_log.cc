@@ -69,6 +69,24 @@ absl::StatusOr<Log> OpenExistingLog(const std::string& directory) {
       {.directory = directory, .open_mode = OpenMode::kExisting, .observer = note_erasure});
 }
 
+absl::StatusOr<Log> OpenToRun(LogOptions options) {
+  options.observer = [](const LogEvent& event) {
+    if (event.kind == LogEvent::Kind::kPoisoned || event.kind == LogEvent::Kind::kStorageError) {
+      Note(std::string(event.message));
+    }
+  };
+  return OpenLog(std::move(options), LogAccess::kExclusive);
+}
+
+absl::Status ReopenIfPoisoned(Log* log) {
+  const absl::Status state = log->CheckWritable();
+  if (ReasonOf(state) == ErrorReason::kReadOnly) return absl::OkStatus();
+  if (ReasonOf(state) != ErrorReason::kPoisoned) return state;
+  EVENTLOG_RETURN_IF_ERROR(log->Reopen());
+  Note("reopened the log after a storage error; writes are accepted again");
+  return absl::OkStatus();
+}
+
 absl::StatusOr<Log> OpenToRead(const std::string& directory, bool follows) {
   return Log::Open(
       {.directory = directory, .open_mode = OpenMode::kReadOnly, .background_thread = follows});

@@ -22,6 +22,13 @@ absl::StatusOr<Log> OpenLog(LogOptions options, LogAccess log_access = LogAccess
 
 // Opens an existing log. Does not create one.
 absl::StatusOr<Log> OpenExistingLog(const std::string& directory);
+// Opens a log for a long-running command, which prints storage errors. It is shared only with
+// `options.shared`.
+absl::StatusOr<Log> OpenToRun(LogOptions options);
+// Reopens the log if a disk error has poisoned it (made it reject writes). The error may be
+// transient, and no other code in this process would reopen the log. Returns an error if the server
+// cannot continue.
+absl::Status ReopenIfPoisoned(Log* log);
 
 // Opens a log read-only, which works while another process has it open. If `follows` is true,
 // records that are written after this call also become visible.

@@ -123,12 +123,19 @@ absl::StatusOr<int> RunQueueRedrive(const QueueRedriveCommand& command, Output* 
                             StoredLog::Read(FileSystem::Posix(), command.directory));
   RedriveCounts count;
   if (command.from.empty() && !stored.FindTopic(DeadLetter::TopicOf(command.queue)).ok()) {
+    if (command.is_connector) {
+      return absl::NotFoundError(fmt::format(
+          "the topic {} does not exist; pass the connector's dead_letter_topic as --from",
+          DeadLetter::TopicOf(command.queue)));
+    }
     // There is no dead-letter topic yet, so only check that the queue exists.
     EVENTLOG_RETURN_IF_ERROR(ReadQueues(stored, command.queue));
   } else {
     EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenForCopies(command.directory, OpenMode::kExisting));
-    const RedriveOptions options = {
-        .group = command.queue, .dead_letter_topic = command.from, .on_kept = NoteKept};
+    const RedriveOptions options = {.group = command.queue,
+                                    .dead_letter_topic = command.from,
+                                    .on_kept = NoteKept,
+                                    .connector = command.is_connector};
     EVENTLOG_ASSIGN_OR_RETURN(count, Redrive(&log, options));
     EVENTLOG_RETURN_IF_ERROR(log.Close());
   }

@@ -180,31 +180,25 @@ absl::StatusOr<int> RunToEnd(const std::vector<std::string>& command, const Vari
 }
 
 absl::StatusOr<Log> OpenServedLog(const ServeCommand& command) {
-  const auto report_errors = [](const LogEvent& event) {
-    if (event.kind == LogEvent::Kind::kPoisoned || event.kind == LogEvent::Kind::kStorageError) {
-      Note(std::string(event.message));
-    }
-  };
   const OpenMode mode = command.read_only ? OpenMode::kReadOnly : OpenMode::kCreateIfMissing;
   absl::StatusOr<Log> log =
-      OpenLog({.directory = command.first, .open_mode = mode, .observer = report_errors},
-              LogAccess::kExclusive);
-  if (ReasonOf(log.status()) != ErrorReason::kLocked) return log;
+      OpenToRun({.directory = command.first, .open_mode = mode, .shared = command.shared});
+  if (ReasonOf(log.status()) != ErrorReason::kLocked || command.shared) return log;
   return internal::Annotate(log.status(),
-                            "serve needs exclusive access, and cannot share a log with a Python or "
-                            "other shared-mode process");
+                            "serve needs exclusive access; pass --shared to share the log with a "
+                            "Python or other shared-mode process");
 }
 
-// Reopens the log if a disk error has poisoned it (made it reject writes). The error may be
-// transient, and no other code in this process would reopen the log. Returns an error if the server
-// cannot continue.
-absl::Status ReopenIfPoisoned(Log* log) {
-  const absl::Status state = log->CheckWritable();
-  if (ReasonOf(state) == ErrorReason::kReadOnly) return absl::OkStatus();
-  if (ReasonOf(state) != ErrorReason::kPoisoned) return state;
-  EVENTLOG_RETURN_IF_ERROR(log->Reopen());
-  Note("reopened the log after a storage error; writes are accepted again");
-  return absl::OkStatus();
+// Only the owner of a shared log can serve it. Returns false if a signal ends the wait.
+absl::StatusOr<bool> AwaitOwnership(Log* log, absl::FunctionRef<absl::Status()> health_check) {
+  if (!log->options().shared || log->is_owner()) return true;
+  Note("waiting until the owner of the log exits; start other processes with may_own = false");
+  while (!log->is_owner()) {
+    if (StopRequested()) return false;
+    EVENTLOG_RETURN_IF_ERROR(health_check());
+    absl::SleepFor(absl::Milliseconds(10));
+  }
+  return true;
 }
 
 // Blocks while the server runs. If `command` is given, runs it with the address and the other
@@ -218,6 +212,36 @@ absl::StatusOr<int> Serve(const std::string& address, const std::vector<std::str
   EVENTLOG_RETURN_IF_ERROR(output->Append(address + "\n"));
   EVENTLOG_RETURN_IF_ERROR(WaitForStop(output, health_check));
   return kExitGood;
+}
+
+absl::StatusOr<int> ServeDirectory(const ServeCommand& command, const KafkaServerOptions& options,
+                                   const std::map<std::string, TopicOptions>& topics,
+                                   const pipeline::Pipeline& pipeline,
+                                   const std::vector<std::string>& words, Output* output) {
+  EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenServedLog(command));
+  for (const auto& [name, topic] : topics) {
+    EVENTLOG_RETURN_IF_ERROR(log.OpenTopic(name, topic).status());
+  }
+  Connectors connectors;
+  const auto health_check = [&] {
+    connectors.ReportChanges();
+    return ReopenIfPoisoned(&log);
+  };
+  if (command.shared) {
+    EVENTLOG_ASSIGN_OR_RETURN(connectors, Connectors::Start(pipeline, log));
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(const bool is_owner, AwaitOwnership(&log, health_check));
+  if (!is_owner) return kExitGood;
+  EVENTLOG_ASSIGN_OR_RETURN(KafkaServer server, KafkaServer::Start(log, options));
+  if (!command.shared) {
+    EVENTLOG_ASSIGN_OR_RETURN(connectors, Connectors::Start(pipeline, log));
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(const int exit_code,
+                            Serve(server.address(), words, output, health_check));
+  connectors = Connectors();
+  server = KafkaServer();
+  EVENTLOG_RETURN_IF_ERROR(log.Close());
+  return exit_code;
 }
 
 }  // namespace
@@ -253,6 +277,9 @@ absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output) {
   if (command.memory && command.read_only) {
     return absl::InvalidArgumentError("--read-only cannot be combined with --memory");
   }
+  if (command.shared && (command.memory || command.read_only)) {
+    return absl::InvalidArgumentError("--shared cannot be combined with --memory or --read-only");
+  }
   if (!command.pipeline_file.empty() && (command.memory || command.read_only)) {
     return absl::InvalidArgumentError("--connect cannot be combined with --memory or --read-only");
   }
@@ -271,22 +298,7 @@ absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output) {
     return absl::InvalidArgumentError("serve requires a directory or --memory");
   }
   if (command.brokers != 1) return absl::InvalidArgumentError("--brokers requires --memory");
-  EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenServedLog(command));
-  for (const auto& [name, topic] : topics) {
-    EVENTLOG_RETURN_IF_ERROR(log.OpenTopic(name, topic).status());
-  }
-  EVENTLOG_ASSIGN_OR_RETURN(KafkaServer server, KafkaServer::Start(log, options));
-  EVENTLOG_ASSIGN_OR_RETURN(Connectors connectors, Connectors::Start(pipeline, log));
-  const auto health_check = [&] {
-    connectors.ReportChanges();
-    return ReopenIfPoisoned(&log);
-  };
-  EVENTLOG_ASSIGN_OR_RETURN(const int exit_code,
-                            Serve(server.address(), words, output, health_check));
-  connectors = Connectors();
-  server = KafkaServer();
-  EVENTLOG_RETURN_IF_ERROR(log.Close());
-  return exit_code;
+  return ServeDirectory(command, options, topics, pipeline, words, output);
 }
 
 }  // namespace eventlog::inline v1::cli

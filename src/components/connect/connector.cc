@@ -27,7 +27,6 @@ absl::Status CheckSource(const ConnectorOptions& options) {
   ValidationErrors errors;
   CheckCommon(options, &errors);
   errors.Require(options.topics.empty(), "the option 'topics' applies only to sinks");
-  errors.Require(options.dead_letter_topic.empty(), "dead_letter_topic applies only to sinks");
   return errors.Check("ConnectorOptions");
 }
 
@@ -72,9 +71,7 @@ absl::Status CheckTopics(const Log& log, const ConnectorOptions& options) {
 
 absl::StatusOr<std::unique_ptr<ConnectorRunner>> StartRunner(
     Log& log, std::unique_ptr<internal::Transfer> transfer, const ConnectorOptions& options) {
-  EVENTLOG_ASSIGN_OR_RETURN(Consumer member, log.NewConsumer({.group = options.name}));
-  auto runner = std::make_unique<ConnectorRunner>(log, std::move(member), std::move(transfer),
-                                                  options.retry_backoff);
+  auto runner = std::make_unique<ConnectorRunner>(log, std::move(transfer), options);
   EVENTLOG_RETURN_IF_ERROR(runner->Start());
   return runner;
 }
@@ -87,6 +84,7 @@ absl::StatusOr<Connector> Connector::Start(Log& log, std::unique_ptr<SourceTask>
   EVENTLOG_RETURN_IF_ERROR(CheckSource(options));
   EVENTLOG_RETURN_IF_ERROR(source->CheckOptions());
   EVENTLOG_RETURN_IF_ERROR(CheckAcceptsWrites(log));
+  EVENTLOG_RETURN_IF_ERROR(CheckTopics(log, options));
   auto transfer = std::make_unique<internal::SourceTransfer>(log, std::move(source), options);
   Connector connector;
   EVENTLOG_ASSIGN_OR_RETURN(connector.runner_, StartRunner(log, std::move(transfer), options));

@@ -20,6 +20,9 @@ constexpr absl::Duration kShortWait = absl::Milliseconds(10);
 // Minimum interval between polls of an idle source.
 constexpr absl::Duration kPollInterval = absl::Milliseconds(100);
 
+// How often a standby checks whether the name is free.
+constexpr absl::Duration kStandbyInterval = absl::Milliseconds(100);
+
 // The runner whose task is executing on this thread.
 thread_local const ConnectorRunner* current_runner = nullptr;
 
@@ -33,29 +36,41 @@ absl::Status CheckNotByTask(const ConnectorRunner* runner, std::string_view call
 
 }  // namespace
 
-ConnectorRunner::ConnectorRunner(Log& log, Consumer member, std::unique_ptr<Transfer> transfer,
-                                 absl::Duration retry_backoff)
+ConnectorRunner::ConnectorRunner(Log& log, std::unique_ptr<Transfer> transfer,
+                                 const ConnectorOptions& options)
     : log_(log),
       clock_(log.options().clock),
-      member_(std::move(member)),
-      name_(member_.GroupMetadata().group),
+      name_(options.name),
+      may_stand_by_(options.standby),
       transfer_(std::move(transfer)),
-      retry_backoff_(retry_backoff),
-      worker_(clock_) {
-  Enter(State::kRunning, absl::OkStatus());
-  log_.connectors()->Add(this);
-}
+      retry_backoff_(options.retry_backoff),
+      worker_(clock_) {}
 
 ConnectorRunner::~ConnectorRunner() { log_.connectors()->Remove(this); }
 
 ConnectorCounts ConnectorRunner::Count() {
   MutexLock lock(&mutex_);
-  return {name_, description_.state == State::kRunning, description_.records,
-          description_.dead_letters};
+  const bool is_standby = ReasonOf(description_.error) == ErrorReason::kGroupActive &&
+                          description_.state == State::kFollowing;
+  ConnectorCounts counts = {name_, description_.state == State::kRunning || is_standby,
+                            description_.records, description_.dead_letters};
+  if (backlog_.has_value()) {
+    counts.backlog = backlog_->records;
+    counts.backlog_age_seconds =
+        std::max<int64_t>(absl::ToInt64Seconds(clock_->Now() - backlog_->oldest), 0);
+  }
+  return counts;
 }
 
 absl::Status ConnectorRunner::Start() {
   const NoCancellation no_cancellation;
+  {
+    MutexLock step(&step_mutex_);
+    const absl::Status held = HoldName();
+    if (!held.ok() && !(is_replaced_ && may_stand_by_)) return held;
+    Enter(held.ok() ? State::kRunning : State::kFollowing, held);
+  }
+  log_.connectors()->Add(this);
   if (clock_->IsManual()) return absl::OkStatus();
   return worker_.Start("eventlog-conn", [this] {
     MutexLock step(&step_mutex_);
@@ -85,7 +100,7 @@ absl::Duration ConnectorRunner::RunStep() {
     }
   }
   RecordProgress(moved);
-  if (!status.ok()) return BackoffAfter(status);
+  if (!status.ok()) return std::max(BackoffAfter(status), moved.retry_after);
   backoff_ = absl::ZeroDuration();
   if (!moved.may_pause) return backoff_;
   return std::max(begin + kPollInterval - clock_->Monotonic(), absl::ZeroDuration());
@@ -93,14 +108,24 @@ absl::Duration ConnectorRunner::RunStep() {
 
 absl::Status ConnectorRunner::OpenOrMove(absl::Duration wait, MoveResult* moved) {
   EVENTLOG_RETURN_IF_ERROR(log_.CheckUsable());
-  if (HasLostName()) {
-    if (std::exchange(is_open_, false)) transfer_->Stop();
-    const absl::Status joined = member_.Rejoin();
-    is_replaced_ = ReasonOf(joined) == ErrorReason::kGroupActive;
-    EVENTLOG_RETURN_IF_ERROR(joined);
-  }
+  EVENTLOG_RETURN_IF_ERROR(HoldName());
   if (!std::exchange(is_open_, true)) EVENTLOG_RETURN_IF_ERROR(transfer_->Open(&member_));
   return transfer_->Move(wait, moved);
+}
+
+absl::Status ConnectorRunner::HoldName() {
+  absl::Status joined;
+  if (!has_joined_) {
+    absl::StatusOr<Consumer> member = log_->NewConsumer({.group = name_});
+    joined = member.status();
+    has_joined_ = member.ok();
+    if (has_joined_) member_ = *std::move(member);
+  } else if (HasLostName()) {
+    if (std::exchange(is_open_, false)) transfer_->Stop();
+    joined = member_.Rejoin();
+  }
+  is_replaced_ = ReasonOf(joined) == ErrorReason::kGroupActive;
+  return joined;
 }
 
 absl::Duration ConnectorRunner::BackoffAfter(const absl::Status& error) {
@@ -112,6 +137,10 @@ absl::Duration ConnectorRunner::BackoffAfter(const absl::Status& error) {
   if (ReasonOf(log) == ErrorReason::kNotLeader) {
     Enter(State::kFollowing, log);
     return kMaxWait;
+  }
+  if (is_replaced_ && may_stand_by_) {
+    Enter(State::kFollowing, error);
+    return kStandbyInterval;
   }
   if (is_replaced_) {
     const absl::Status replaced = MakeError(
@@ -155,6 +184,7 @@ void ConnectorRunner::RecordProgress(const MoveResult& moved) {
   {
     MutexLock lock(&mutex_);
     if (!moved.warning.empty()) description_.warning = moved.warning;
+    if (moved.backlog.has_value()) backlog_ = moved.backlog;
     description_.records += moved.records;
     description_.dead_letters += moved.dead_letters;
     if (moved.records > 0) description_.last_record = clock_->Now();
@@ -167,6 +197,7 @@ void ConnectorRunner::Enter(State state, const absl::Status& error) {
   if (description_.state != state) description_.since = clock_->Now();
   description_.state = state;
   description_.error = OwnCopy(error);
+  if (state == State::kFollowing) backlog_.reset();
   if (state == State::kClosed) worker_.End();
 }
 
@@ -178,7 +209,7 @@ ConnectorDescription ConnectorRunner::Describe() {
   MutexLock lock(&mutex_);
   ConnectorDescription now = description_;
   now.error = OwnCopy(description_.error);
-  now.lag = lag;
+  now.lag = backlog_.has_value() ? backlog_->records : lag;
   return now;
 }
 

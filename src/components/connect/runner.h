@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -23,16 +24,13 @@ namespace eventlog::inline v1::internal {
 // dedicated thread runs the steps; if the log has a manual clock, CatchUp runs them instead.
 class ConnectorRunner final : public CountedConnector {
  public:
-  // `member` is a consumer in the group that has the connector's name. Its membership prevents a
-  // second connector with the same name from starting, and fences this one if it is replaced.
-  ConnectorRunner(Log& log, Consumer member, std::unique_ptr<Transfer> transfer,
-                  absl::Duration retry_backoff);
+  ConnectorRunner(Log& log, std::unique_ptr<Transfer> transfer, const ConnectorOptions& options);
   ~ConnectorRunner() override;  // requires a prior Close
   ConnectorRunner(const ConnectorRunner&) = delete;
   ConnectorRunner& operator=(const ConnectorRunner&) = delete;
 
-  // Starts the thread. ResourceExhausted: the thread cannot be created.
-  absl::Status Start();
+  // Takes the name and starts the thread. Fails like Connector::Start.
+  absl::Status Start() EVENTLOG_LOCKS(step_mutex_) EVENTLOG_LOCKS(mutex_);
   // These implement the Connector methods with the same names.
   ConnectorDescription Describe() EVENTLOG_LOCKS(mutex_);
   absl::Status CatchUp(absl::Duration timeout) EVENTLOG_LOCKS(step_mutex_) EVENTLOG_LOCKS(mutex_);
@@ -49,6 +47,8 @@ class ConnectorRunner final : public CountedConnector {
   absl::Duration RunStep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_) EVENTLOG_LOCKS(mutex_);
   absl::Status OpenOrMove(absl::Duration wait, MoveResult* moved)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  // Joins the group that has the connector's name, unless this connector is still its member.
+  absl::Status HoldName() ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
   absl::Duration BackoffAfter(const absl::Status& error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_)
       EVENTLOG_LOCKS(mutex_);
   void RecordProgress(const MoveResult& moved) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_)
@@ -69,13 +69,17 @@ class ConnectorRunner final : public CountedConnector {
 
   SharedLog log_;
   Clock* const clock_;
+  // Its membership prevents a second connector with the same name from starting, and fences this
+  // one if it is replaced.
   Consumer member_;
   const std::string name_;
+  const bool may_stand_by_;
   const std::unique_ptr<Transfer> transfer_;
   const absl::Duration retry_backoff_;
   Worker worker_;
 
   Mutex step_mutex_;  // held during a step; acquired before mutex_
+  bool has_joined_ ABSL_GUARDED_BY(step_mutex_) = false;
   bool is_open_ ABSL_GUARDED_BY(step_mutex_) = false;
   bool is_replaced_ ABSL_GUARDED_BY(step_mutex_) = false;  // another connector has the name
   absl::Duration backoff_ ABSL_GUARDED_BY(step_mutex_) = absl::ZeroDuration();  // the last backoff
@@ -84,6 +88,7 @@ class ConnectorRunner final : public CountedConnector {
 
   Mutex mutex_;
   ConnectorDescription description_ ABSL_GUARDED_BY(mutex_);
+  std::optional<Backlog> backlog_ ABSL_GUARDED_BY(mutex_);
   Mutex close_mutex_;  // acquired before the other locks
 };
 

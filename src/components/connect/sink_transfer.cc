@@ -5,7 +5,8 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "eventlog/dead_letter.h"
+#include "client/redrive_topic.h"
+#include "connect/dead_letters.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {
@@ -25,7 +26,10 @@ constexpr int kMaxConsecutiveRejections = 1'000;
 }  // namespace
 
 SinkTransfer::SinkTransfer(Log& log, std::unique_ptr<SinkTask> task, ConnectorOptions options)
-    : log_(log), task_(std::move(task)), options_(std::move(options)) {}
+    : log_(log),
+      task_(std::move(task)),
+      options_(std::move(options)),
+      redrive_topic_(RedriveTopicOf(options_.dead_letter_topic)) {}
 
 absl::StatusOr<Consumer> SinkTransfer::NewReader() {
   ConsumerOptions reading = {
@@ -36,6 +40,7 @@ absl::StatusOr<Consumer> SinkTransfer::NewReader() {
                                          kBytesPerRecord * options_.max_poll_records)},
       .isolation_level = IsolationLevel::kReadCommitted};
   if (!options_.dead_letter_topic.empty()) {
+    reading.topics.push_back(redrive_topic_ + "*");  // a pattern, because it rarely exists
     reading.filter = [this](const RecordView& record) {
       return record.topic() != options_.dead_letter_topic;  // a topic pattern may match it
     };
@@ -171,41 +176,69 @@ absl::Status SinkTransfer::PollAndPut(absl::Duration timeout, MoveResult* moved)
   return absl::OkStatus();
 }
 
+Record SinkTransfer::Original(std::size_t index) const {
+  const RecordView& record = polled_[index];
+  return record.topic() == redrive_topic_ ? FromDeadLetter(record) : record.ToOwned();
+}
+
 void SinkTransfer::Transform() {
   kept_.clear();
   polled_indexes_.clear();
   for (std::size_t i = 0; i < polled_.size(); ++i) {
-    Record record = polled_[i].ToOwned();
+    Record record = Original(i);
     if (options_.transform && !options_.transform(record)) continue;
     kept_.push_back(std::move(record));
     polled_indexes_.push_back(i);
   }
 }
 
-// Passes the records [begin, end) to the sink task. If the target rejects them, bisects the range
-// to isolate the rejected record.
+// Passes the records [begin, end) to the sink task. If the target rejects them without naming one,
+// bisects the range to isolate the rejected record.
 absl::Status SinkTransfer::Put(std::size_t begin, std::size_t end, MoveResult* moved) {
-  EVENTLOG_ASSIGN_OR_RETURN(const auto next, NextOffsets(begin, end));
-  const std::size_t count = end - begin;
-  const absl::Status stored = task_->Put(absl::MakeConstSpan(kept_).subspan(begin, count), next);
-  const bool is_rejected = absl::IsInvalidArgument(stored) && count > 0;
-  if (is_rejected && count > 1) {
-    const std::size_t middle = begin + count / 2;
-    EVENTLOG_RETURN_IF_ERROR(Put(begin, middle, moved));
-    return Put(middle, end, moved);
-  }
-  if (is_rejected) {
-    EVENTLOG_RETURN_IF_ERROR(WriteDeadLetter(begin, stored));
-    EVENTLOG_RETURN_IF_ERROR(task_->Put({}, next));
-    ++moved->dead_letters;
-  } else {
-    EVENTLOG_RETURN_IF_ERROR(stored);
-    moved->records += static_cast<int64_t>(count);
-    ResetRejectionCounts(begin, end);
-  }
+  do {
+    EVENTLOG_ASSIGN_OR_RETURN(const auto next, NextOffsets(begin, end));
+    const std::size_t count = end - begin;
+    const absl::Status put = task_->Put(absl::MakeConstSpan(kept_).subspan(begin, count), next);
+    if (put.ok()) {
+      moved->records += static_cast<int64_t>(count);
+      return NoteStored(begin, end, next);
+    }
+    const PutFailure failure = task_->DescribeFailure();
+    if (failure.stored > 0 && failure.stored < count) {
+      const std::size_t failed = begin + *failure.stored;
+      EVENTLOG_ASSIGN_OR_RETURN(const auto reached, NextOffsets(begin, failed));
+      moved->records += static_cast<int64_t>(*failure.stored);
+      EVENTLOG_RETURN_IF_ERROR(NoteStored(std::exchange(begin, failed), failed, reached));
+    }
+    if (!absl::IsInvalidArgument(put) || count == 0) {
+      moved->retry_after = failure.retry_after;
+      return put;
+    }
+    if (count > 1 && !failure.stored.has_value()) {
+      const std::size_t middle = begin + count / 2;
+      EVENTLOG_RETURN_IF_ERROR(Put(begin, middle, moved));
+      return Put(middle, end, moved);
+    }
+    EVENTLOG_RETURN_IF_ERROR(SkipRejected(begin++, put, moved));
+  } while (begin < end);
+  return absl::OkStatus();
+}
+
+absl::Status SinkTransfer::NoteStored(std::size_t begin, std::size_t end,
+                                      absl::Span<const TopicPartitionOffset> next) {
+  ResetRejectionCounts(begin, end);
   for (const TopicPartitionOffset& offset : next) put_[{offset.topic, offset.partition}] = offset;
   has_put_ = true;
   return CommitDurable();
+}
+
+absl::Status SinkTransfer::SkipRejected(std::size_t record, const absl::Status& why,
+                                        MoveResult* moved) {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto next, NextOffsets(record, record + 1));
+  EVENTLOG_RETURN_IF_ERROR(WriteDeadLetter(record, why));
+  EVENTLOG_RETURN_IF_ERROR(task_->Put({}, next));
+  ++moved->dead_letters;
+  return NoteStored(record, record, next);
 }
 
 // Returns the offsets at which to resume after the records [begin, end). The offsets also skip any
@@ -252,10 +285,10 @@ absl::Status SinkTransfer::WriteDeadLetter(std::size_t record, const absl::Statu
                     rejected, original.topic(), original.topic(), original.partition(),
                     original.offset()));
   }
-  const DeadLetter dead_letter(original, options_.name, 1, ToStd(why.message()));
+  const Record dead_letter = ToDeadLetter(Original(polled_indexes_[record]), options_.name, why);
   EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, log_->OpenTopic(options_.dead_letter_topic));
   WriteBatch batch;
-  batch.Append(topic, dead_letter.record()).ExpectMembership(member_->GroupMetadata());
+  batch.Append(topic, dead_letter).ExpectMembership(member_->GroupMetadata());
   EVENTLOG_RETURN_IF_ERROR(log_->Write(batch));
   ++rejected;
   return absl::OkStatus();

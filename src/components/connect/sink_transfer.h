@@ -54,9 +54,15 @@ class SinkTransfer : public Transfer {
   }
   absl::StatusOr<std::string> TopicId(const std::string& topic) EVENTLOG_LOCKS(mutex_);
   absl::Status PollAndPut(absl::Duration timeout, MoveResult* moved) EVENTLOG_LOCKS(mutex_);
+  // Returns the record of polled_ as the sink's topic had it, even if Redrive has delivered it.
+  Record Original(std::size_t index) const;
   void Transform();
-  // The parameters `begin`, `end` and `record` of the next three methods are indexes into kept_.
+  // The parameters `begin`, `end` and `record` of the next five methods are indexes into kept_.
   absl::Status Put(std::size_t begin, std::size_t end, MoveResult* moved) EVENTLOG_LOCKS(mutex_);
+  absl::Status NoteStored(std::size_t begin, std::size_t end,
+                          absl::Span<const TopicPartitionOffset> next) EVENTLOG_LOCKS(mutex_);
+  absl::Status SkipRejected(std::size_t record, const absl::Status& why, MoveResult* moved)
+      EVENTLOG_LOCKS(mutex_);
   absl::StatusOr<std::vector<TopicPartitionOffset>> NextOffsets(std::size_t begin, std::size_t end)
       EVENTLOG_LOCKS(mutex_);
   absl::Status WriteDeadLetter(std::size_t record, const absl::Status& why);
@@ -68,6 +74,7 @@ class SinkTransfer : public Transfer {
   SharedLog log_;
   const std::unique_ptr<SinkTask> task_;
   const ConnectorOptions options_;
+  const std::string redrive_topic_;
   const Consumer* member_ = nullptr;
   bool target_keeps_offsets_ = false;
   TopicIds stored_ids_;  // the topic IDs that the connector's group stores

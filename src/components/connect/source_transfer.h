@@ -31,9 +31,13 @@ class SourceTransfer : public Transfer {
   void Wakeup() override { task_->Wakeup(); }
 
  private:
-  // Writes the records and their source position atomically. Sets `*written` to the number of
-  // records that the transform did not filter out.
-  absl::Status Write(SourceRecords* read, int64_t* written);
+  void Transform(SourceRecords* read) const;
+  // Stores the records, or their dead letters, and the position.
+  absl::Status Store(SourceRecords* read, MoveResult* moved);
+  // Adds an error to `read` for each record that the log would reject.
+  absl::Status FindRejected(SourceRecords* read);
+  absl::Status Write(const SourceRecords& read);
+  absl::Status AddDeadLetter(Record record, const absl::Status& why, WriteBatch* batch);
   absl::StatusOr<const Topic*> FindTopic(const std::string& name);
 
   SharedLog log_;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -10,6 +11,12 @@
 #include "eventlog/consumer.h"
 
 namespace eventlog::inline v1::internal {
+
+// The records of a source that are not in the log yet.
+struct Backlog {
+  int64_t records = 0;
+  absl::Time oldest = absl::InfiniteFuture();
+};
 
 // The outcome of one Transfer::Move. It is valid even if the call has failed.
 struct MoveResult {
@@ -19,7 +26,9 @@ struct MoveResult {
   // No records were available, and the task may have returned without blocking. The runner may
   // sleep before the next step.
   bool may_pause = false;
-  std::string warning = {};  // see SourceRecords::warning and SinkTask::TakeWarning
+  std::string warning = {};             // see SourceRecords::warning and SinkTask::TakeWarning
+  std::optional<Backlog> backlog = {};  // unset: unknown or unchanged
+  absl::Duration retry_after = absl::ZeroDuration();  // see PutFailure
 };
 
 // Moves records between the log and an external system. One thread at a time may call the methods,

@@ -36,7 +36,8 @@ absl::StatusOr<KafkaMirror> KafkaMirror::Start(Log& log, const KafkaMirrorOption
           {.name = options.name,
            .topics = options.topics,
            .transform = [skipped](Record& record) { return !skipped->Contains(record.topic); },
-           .max_poll_records = kMaxRecords}));
+           .max_poll_records = kMaxRecords,
+           .standby = options.standby}));
   KafkaMirror mirror;
   mirror.state_ = std::move(state);
   return mirror;

@@ -46,8 +46,10 @@ absl::Status CheckOptions(const StartFunction& start);
 template <typename Make>
 Plan PlanOf(ConnectorOptions options, Make make) {
   Plan plan = {.name = options.name};
-  plan.start = [options, make](Log& log) -> absl::StatusOr<std::unique_ptr<Running>> {
-    EVENTLOG_ASSIGN_OR_RETURN(Connector connector, Connector::Start(log, make(), options));
+  plan.start = [options, make](Log& log, bool standby) -> absl::StatusOr<std::unique_ptr<Running>> {
+    ConnectorOptions chosen = options;
+    chosen.standby = standby;
+    EVENTLOG_ASSIGN_OR_RETURN(Connector connector, Connector::Start(log, make(), chosen));
     return std::make_unique<RunningConnector>(std::move(connector));
   };
   plan.check = [start = plan.start, make]() -> absl::Status {

@@ -83,7 +83,7 @@ void ReadTable(Settings* settings, Pipeline* pipeline) {
 absl::Status CheckOptions(const StartFunction& start) {
   ManualClock clock;
   EVENTLOG_ASSIGN_OR_RETURN(Log log, Log::Open({.memory = true, .clock = &clock}));
-  return start(log).status();
+  return start(log, /*standby=*/false).status();
 }
 
 void CheckTopics(std::string_view key, const std::vector<std::string>& names, Settings* settings) {
@@ -97,6 +97,7 @@ void CheckTopics(std::string_view key, const std::vector<std::string>& names, Se
 ConnectorOptions ReadConnector(Settings* settings) {
   ConnectorOptions options = {.name = settings->name()};
   settings->Read("retry_backoff", &options.retry_backoff);
+  settings->Read("dead_letter_topic", &options.dead_letter_topic);
   return options;
 }
 

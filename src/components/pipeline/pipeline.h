@@ -1,4 +1,4 @@
-// Reads the pipeline file of `eventlog serve --connect`. Each TOML table defines one connector:
+// Reads the pipeline files of `eventlog connect` and `serve`. Each TOML table defines a connector:
 //
 //   [search]
 //   topics = ["clicks"]
@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,7 +28,8 @@ class Running {
   virtual ConnectorDescription Describe() const = 0;
 };
 
-using StartFunction = std::function<absl::StatusOr<std::unique_ptr<Running>>(Log&)>;
+// For `standby`, see ConnectorOptions.
+using StartFunction = std::function<absl::StatusOr<std::unique_ptr<Running>>(Log&, bool standby)>;
 
 // How to start and check one connector, as parsed from one TOML table of the pipeline file.
 struct Plan {
@@ -48,5 +50,9 @@ struct Pipeline {
 // - InvalidArgument: the message lists all errors in the file, with their line numbers.
 // - Unimplemented: this executable was built without connectors.
 absl::StatusOr<Pipeline> ReadPipeline(const std::string& file);
+
+// Returns the SQL that creates the outbox table in SQLite, or this table in PostgreSQL. Fails with
+// Unimplemented, like ReadPipeline.
+absl::StatusOr<std::string> OutboxSchema(const std::optional<std::string>& postgres_table);
 
 }  // namespace eventlog::inline v1::pipeline

@@ -24,6 +24,7 @@ Plan ReadPostgresOutbox(const std::string& url, Settings* settings) {
   PostgresOutboxOptions options = {.connection = url};
   settings->Read("table", &options.table);
   settings->Read("poll_interval", &options.poll_interval);
+  settings->Read("add_id", &options.add_id);
   return PlanOf(ReadConnector(settings), [options] { return PostgresOutbox(options); });
 }
 
@@ -60,9 +61,10 @@ Plan ReadMqtt(const std::string& url, Settings* settings) {
   if (!options.client_id.empty()) return plan_for(options.client_id);
   const std::string name = settings->name();
   Plan plan = plan_for(name);
-  plan.start = [plan_for, name](Log& log) -> absl::StatusOr<std::unique_ptr<Running>> {
+  plan.start = [plan_for, name](Log& log,
+                                bool standby) -> absl::StatusOr<std::unique_ptr<Running>> {
     EVENTLOG_ASSIGN_OR_RETURN(std::string client_id, DefaultClientId(log, name));
-    return plan_for(std::move(client_id)).start(log);
+    return plan_for(std::move(client_id)).start(log, standby);
   };
   return plan;
 }
@@ -108,18 +110,26 @@ Plan ReadSqlite(const std::string& url, Settings* settings) {
   SqliteOutboxOptions options = {.name = settings->name()};
   options.database = url.substr(url.find(':') + 1);
   settings->Read("poll_interval", &options.poll_interval);
-  const auto start = [options](Log& log) -> absl::StatusOr<std::unique_ptr<Running>> {
-    EVENTLOG_ASSIGN_OR_RETURN(SqliteOutbox outbox, SqliteOutbox::Open(log, options));
+  settings->Read("dead_letter_topic", &options.dead_letter_topic);
+  settings->Read("add_id", &options.add_id);
+  settings->Read("delete_relayed", &options.delete_relayed);
+  const auto start = [options](Log& log, bool standby) -> absl::StatusOr<std::unique_ptr<Running>> {
+    SqliteOutboxOptions chosen = options;
+    chosen.standby = standby;
+    EVENTLOG_ASSIGN_OR_RETURN(SqliteOutbox outbox, SqliteOutbox::Open(log, chosen));
     return std::make_unique<RunningOutbox>(std::move(outbox));
   };
-  const auto check = [start]() -> absl::Status {
-    EVENTLOG_ASSIGN_OR_RETURN(Log log, Log::Open({.memory = true}));
-    return start(log).status();
-  };
-  return {.name = settings->name(), .start = start, .check = check};
+  return {
+      .name = settings->name(), .start = start, .check = [start] { return CheckOptions(start); }};
 }
 
 }  // namespace
+
+absl::StatusOr<std::string> OutboxSchema(const std::optional<std::string>& postgres_table) {
+  if (!postgres_table.has_value()) return SqliteOutboxSchema();
+  EVENTLOG_RETURN_IF_ERROR(PostgresOutbox({.table = *postgres_table})->CheckOptions());
+  return PostgresOutboxSchema(*postgres_table);
+}
 
 const std::vector<Kind>& SourceKinds() {
   static const std::vector<Kind> kinds = {{"mqtt", ReadMqtt},

@@ -32,6 +32,7 @@
 #include "eventlog/testing/manual_clock.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "eventlog/testing/topology_test_driver.h"
+#include "eventlog/webhook_sink.h"
 #include "fmt/format.h"
 #include "kafka_client/mirror_task.h"
 #include "support/catch.h"
@@ -196,6 +197,10 @@ absl::Status Use(KafkaMirrorOptions options) {
   return kafka_client::MirrorTask(log, std::move(options), nullptr, nullptr, nullptr)
       .CheckOptions();
 }
+absl::Status Use(WebhookSinkOptions options) {
+  options.url = "http://localhost";
+  return WebhookSink(std::move(options))->CheckOptions();
+}
 absl::Status Use(S3SinkOptions options) {
   options.bucket = "b";
   return S3Sink(std::move(options))->CheckOptions();
@@ -310,6 +315,7 @@ std::vector<NumericOption> NumericOptions() {
       MakeNumericOption("ContinuousBackupOptions::interval", &ContinuousBackupOptions::interval),
       MakeNumericOption("StoreRestoreOptions::retry_period", &StoreRestoreOptions::retry_period),
       MakeNumericOption("StoreCheckOptions::max_lag", &StoreCheckOptions::max_lag),
+      MakeNumericOption("WebhookSinkOptions::timeout", &WebhookSinkOptions::timeout),
       MakeNumericOption("S3SinkOptions::object_bytes", &S3SinkOptions::object_bytes),
       MakeNumericOption("S3SinkOptions::object_age", &S3SinkOptions::object_age),
       MakeNumericOption("KafkaMirrorOptions::replication_factor",

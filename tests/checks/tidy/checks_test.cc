@@ -118,14 +118,14 @@ TEST_CASE("lint reports a function of 71 lines", "[tidy]") {
   CHECK(found(70).empty());
 }
 
-TEST_CASE("lint reports an option struct with 15 fields", "[tidy]") {
+TEST_CASE("lint reports an option struct with 16 fields", "[tidy]") {
   const auto found = [](int fields) {
     return Found(CheckOptionCounts, "include/eventlog/a.h",
                  "struct AOptions {\n  int Method() const;\n" +
                      Repeated(fields, "  std::function<void(int)> f = {};\n") + "};\n");
   };
-  CHECK_FALSE(found(15).empty());
-  CHECK(found(14).empty());
+  CHECK_FALSE(found(16).empty());
+  CHECK(found(15).empty());
 }
 
 // Returns the problem with a class that has `plain` ordinary methods, followed by `members`.

@@ -43,7 +43,7 @@ constexpr Layer kLayers[] = {
     {"curl", 9, ""},
     {"coordination", 10, "base curl"},
     {"connect", 10, "base format catalog engine client"},
-    {"connect/postgres", 11, "base text"},
+    {"connect/postgres", 11, "base io text"},
     {"connect/mysql", 11, "base io format group text"},
     {"connect/sqlite", 11, "base io connect text"},
     {"connect/http", 11, "base curl io text"},

@@ -26,16 +26,17 @@ tidy_folders() {
   done
 }
 
-# Runs ruff and mypy. pyproject.toml lists the files that they check.
+# Runs ruff, import-linter and mypy. pyproject.toml lists the files that they check.
 tidy_python() {
   need_python
   local bin=build-python/bin
-  if ! $bin/python -c 'import prometheus_client, wasmtime; __import__("django-stubs")' 2>/dev/null; then
+  if ! $bin/python -c 'import importlinter, prometheus_client, wasmtime; __import__("django-stubs")' 2>/dev/null; then
     # The other packages provide type information.
     $bin/pip install -q ruff==0.17.8 confluent-kafka==2.16.2 prometheus-client==0.27.0 wasmtime \
-      types-protobuf django-stubs==6.1.4
+      types-protobuf django-stubs==6.1.4 import-linter==2.18
   fi
   $bin/ruff check --quiet
+  PYTHONPATH=packages/python-library quietly $bin/lint-imports --no-cache
   $bin/mypy --no-error-summary
   # Checked separately, because some module names collide with the others.
   $bin/mypy --no-error-summary packages/python-library/{build,eventlog,from_source} \

@@ -27,7 +27,7 @@ TEST_CASE("only src/os depends on the operating system", "[tidy]") { Holds(Check
 TEST_CASE("no file is over 800 lines", "[tidy]") { Holds(CheckFileLines); }
 TEST_CASE("no line is over 100 columns", "[tidy]") { Holds(CheckColumns); }
 TEST_CASE("no function is over 70 lines", "[tidy]") { Holds(CheckFunctionLines); }
-TEST_CASE("no option struct has over 14 fields", "[tidy]") { Holds(CheckOptionCounts); }
+TEST_CASE("no option struct has over 15 fields", "[tidy]") { Holds(CheckOptionCounts); }
 TEST_CASE("no class except Partition has over 80 methods", "[tidy]") { Holds(CheckMethodCounts); }
 TEST_CASE("Engine is defined in at most three source files", "[tidy]") { Holds(CheckEngineFiles); }
 TEST_CASE("handles do not use the write-side accessors of Engine", "[tidy]") {

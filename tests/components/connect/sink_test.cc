@@ -487,5 +487,20 @@ TEST_CASE("invalid sink options are rejected") {
   CHECK_THAT(start({.name = "s", .topics = {"a/b"}}), Contains("a/b"));
 }
 
+TEST_CASE("a standby does nothing until the other connector is closed") {
+  World world;
+  world.Append({"a"});
+  Connector active = world.Start({.standby = true});
+  Connector standby = world.Start({.standby = true});
+  CHECK(standby.Describe().state == State::kFollowing);
+  CHECK(ReasonOf(standby.CatchUp(absl::Seconds(1))) == ErrorReason::kTimedOut);
+  REQUIRE(active.CatchUp(absl::Seconds(1)).ok());
+  world.Append({"b"});
+  REQUIRE(active.Close().ok());
+  REQUIRE(standby.CatchUp(absl::Seconds(1)) == absl::OkStatus());
+  CHECK(standby.Describe().state == State::kRunning);
+  CHECK(world.target.Values() == Strings{"a", "b"});
+}
+
 }  // namespace
 }  // namespace eventlog::test

@@ -196,7 +196,7 @@ TEST_CASE("invalid source options are rejected") {
   CHECK(ReasonOf(started.status()) == ErrorReason::kInvalidOption);
   CHECK_THAT(std::string(started.status().message()),
              Contains("name must not be empty; retry_backoff must be 1 ms to 1 min; the option "
-                      "'topics' applies only to sinks; dead_letter_topic applies only to sinks"));
+                      "'topics' applies only to sinks"));
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "eventlog/eventlog.h"
+#include "eventlog/sqlite_inbox.h"
 #include "support/catch.h"
 #include "support/temp_dir.h"
 #include "support/worlds.h"
@@ -40,6 +41,16 @@ class Host {
     const int result = sqlite3_exec(database_, sql.c_str(), nullptr, nullptr, nullptr);
     INFO(sqlite3_errmsg(database_));
     REQUIRE(result == SQLITE_OK);
+  }
+  // Returns the first column of the last row.
+  std::string Get(const std::string& sql) const {
+    std::string text;
+    const auto keep = [](void* to, int, char** values, char**) {
+      *static_cast<std::string*>(to) = values[0];
+      return 0;
+    };
+    REQUIRE(sqlite3_exec(database_, sql.c_str(), keep, &text, nullptr) == SQLITE_OK);
+    return text;
   }
 
  private:
@@ -368,6 +379,75 @@ TEST_CASE("SqliteOutbox::Open rejects unsuitable databases and options") {
   world.host.Do("PRAGMA journal_mode=WAL");
   const SqliteOutbox outbox = world.Open();
   CHECK(ReasonOf(open({.database = world.path})) == ErrorReason::kGroupActive);
+}
+
+TEST_CASE("a standby SQLite outbox appends, wakes the relay, deletes rows and takes over") {
+  World world;
+  const SqliteOutboxOptions options = {
+      .database = world.path, .poll_interval = absl::Minutes(1), .standby = true, .add_id = true};
+  SqliteOutbox active = SqliteOutbox::Open(world.log, options).value();
+  SqliteOutbox standby = SqliteOutbox::Open(world.log, options).value();
+  CHECK(standby.connector().Describe().state == ConnectorDescription::State::kFollowing);
+  REQUIRE(world.log.OpenTopic("t").ok());
+  Consumer consumer = world.log.NewConsumer({.topics = {"t"}}).value();
+  for (const std::string id : {"1", "2", "3", "4"}) {
+    if (id == "4") active = SqliteOutbox();
+    REQUIRE(standby.Append(world.host.get(), "t", {.value = id}).ok());
+    ConsumerRecords records;
+    while (records.empty()) REQUIRE(consumer.Poll(absl::Seconds(30), &records).ok());
+    CHECK(records[0].headers().Last("id") ==
+          world.host.Get("SELECT id || '-' || lower(hex(token)) FROM eventlog_outbox"));
+    if (id != "4") REQUIRE(active.connector().CatchUp(absl::Seconds(30)).ok());
+  }
+  CHECK(world.host.Get("SELECT min(id) FROM eventlog_outbox") == "3");
+}
+
+TEST_CASE("the SQLite relay sets bad rows aside, and can delete the relayed ones") {
+  World world;
+  world.host.Do(SqliteOutboxSchema() + R"(INSERT INTO eventlog_outbox(topic, value, headers)
+      VALUES ('t', zeroblob(2000000), NULL), ('t', 'truncated', x'ff'), ('t', 'good', NULL))");
+  SqliteOutbox outbox =
+      SqliteOutbox::Open(
+          world.log, {.database = world.path, .dead_letter_topic = "dead", .delete_relayed = true})
+          .value();
+  REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
+  CHECK(ReadTopic(&world.log, "t") == Strings{"good"});
+  CHECK(ReadTopic(&world.log, "dead").size() == 2);
+  REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
+  CHECK(world.host.Get("SELECT count(*) FROM eventlog_outbox") == "1");
+
+  outbox = SqliteOutbox();
+  world.log = *Log::Open({.memory = true});
+  outbox = world.Open();
+  REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
+  CHECK_THAT(outbox.connector().Describe().warning, Contains("its first 2 rows are deleted"));
+}
+
+TEST_CASE("the SQLite inbox applies each record once, despite errors and a second instance") {
+  World world;
+  world.host.Do("CREATE TABLE invoices(item)");
+  const Topic orders = world.log.OpenTopic("orders").value();
+  for (const char* item : {"a", "bad", "busy", "d"}) REQUIRE(orders.Append({.value = item}).ok());
+  int failures = 2;
+  const auto apply = [&](sqlite3* database, const Record& order) {
+    const std::string sql = "INSERT INTO invoices VALUES ('" + *order.value + "'); COMMIT";
+    sqlite3_exec(database, sql.c_str(), nullptr, nullptr, nullptr);
+    if (order.value == "busy" && failures-- > 0) return absl::UnavailableError("");
+    return order.value == "bad" ? absl::InvalidArgumentError("") : absl::OkStatus();
+  };
+  const auto stale = SqliteInbox({world.path, "billing", apply});
+  REQUIRE(stale->Open().ok());
+  for (const char* name : {"first", "second"}) {
+    Connector inbox = Connector::Start(world.log, SqliteInbox({world.path, "billing", apply}),
+                                       {.name = name,
+                                        .topics = {"orders"},
+                                        .dead_letter_topic = "dead",
+                                        .retry_backoff = absl::Milliseconds(1)})
+                          .value();
+    REQUIRE(inbox.CatchUp(absl::Seconds(30)) == absl::OkStatus());
+  }
+  CHECK(absl::IsAborted(stale->Put({{.value = "a"}}, {{"orders", 0, 1}})));
+  CHECK(world.host.Get("SELECT group_concat(item) FROM invoices") == "a,busy,d");
 }
 
 }  // namespace

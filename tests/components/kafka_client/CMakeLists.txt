@@ -29,7 +29,7 @@ set(pages ${PROJECT_SOURCE_DIR}/README.md)
 foreach(page consumer-groups event-loop outbox)
   list(APPEND pages ${PROJECT_SOURCE_DIR}/docs/howto/${page}.md)
 endforeach()
-set(blocks "README:1 consumer_groups:1 event_loop:1 event_loop:2 outbox:2 outbox:3")
+set(blocks "README:1 consumer_groups:1 event_loop:1 event_loop:2 outbox:3 outbox:4")
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/pages.inc)
 execute_process(
   COMMAND awk -v want=${blocks} -f ${CMAKE_CURRENT_SOURCE_DIR}/pages.awk ${pages}

@@ -80,10 +80,10 @@ TEST_CASE("the documentation examples run on a local log and on a cluster") {
   CHECK(absl::IsCancelled(ended));
 
   // outbox.md
-  CHECK(outbox2::Piece(log, orders, producer).ok());
+  CHECK(outbox3::Piece(log, orders, producer).ok());
   const TopicPartitionOffset sent = {.topic = "outbox", .partition = 0, .offset = 1};
   REQUIRE(log.AlterOffsets("webhook", {&sent, 1}).ok());
-  CHECK(outbox3::Piece(log, orders, producer).ok());
+  CHECK(outbox4::Piece(log, orders, producer).ok());
   CHECK(log.OpenTopic("outbox")->GetWatermarks(0)->log_start_offset == 1);
 
   // consumer-groups.md

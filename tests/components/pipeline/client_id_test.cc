@@ -33,7 +33,7 @@ Log NewLog() {
 
 // Runs the pipeline's only connector.
 std::unique_ptr<Running> Start(const Pipeline& pipeline, Log& log) {
-  auto started = pipeline.connectors.at(0).start(log);
+  auto started = pipeline.connectors.at(0).start(log, /*standby=*/false);
   INFO(started.status());
   REQUIRE(started.ok());
   return *std::move(started);

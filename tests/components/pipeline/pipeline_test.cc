@@ -129,7 +129,7 @@ TEST_CASE("an S3 URL in a pipeline file may include a folder", "[pipeline]") {
   REQUIRE(pipeline.ok());
   Log log = *Log::Open({.memory = true});
   REQUIRE(log.OpenTopic("t")->Append({.value = "v"}).ok());
-  const auto archive = pipeline->connectors.at(0).start(log);
+  const auto archive = pipeline->connectors.at(0).start(log, /*standby=*/false);
   REQUIRE(archive.ok());
   CHECK_THAT(uploaded.get_future().get(), Catch::StartsWith("/b/c/t/date"));
 }

@@ -153,5 +153,26 @@ TEST_CASE("a guest's appends fail on a full disk, before and after failover, unt
   });
 }
 
+TEST_CASE("a process that may not own the log reads without an owner, and joins the next one",
+          "[shared]") {
+  const SharedLogDir place;
+  LogOptions options = place.options();
+  options.may_own = false;
+  const Times brief = {.report_unresponsive = absl::Milliseconds(50),
+                       .give_up = absl::Milliseconds(50)};
+  CheckError(internal::multiprocess::OpenShared(options, brief).status(), ErrorReason::kTimedOut);
+  Log owner = place.Open();
+  Log guest = OpenLog(options);
+  const Topic topic = Must(guest.OpenTopic("t"));
+  Must(topic.Append({.value = "first"}));
+  Must(owner.Close());
+  CHECK(ReadTopic(&guest, "t") == Values{"first"});
+  owner = place.Open();
+  Must(topic.Append({.value = "second"}));
+  CHECK(owner.is_owner());
+  CHECK(ReadTopic(&owner, "t") == Values{"first", "second"});
+  CheckError(Log::Open({.memory = true, .may_own = false}).status(), ErrorReason::kInvalidOption);
+}
+
 }  // namespace
 }  // namespace eventlog::test

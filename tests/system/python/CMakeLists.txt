@@ -2,6 +2,9 @@
 # The tests start thousands of interpreters, which cache their bytecode outside the source tree.
 set(environment PYTHONPATH=${PROJECT_BINARY_DIR}/python PYTHONDONTWRITEBYTECODE=
   PYTHONPYCACHEPREFIX=${CMAKE_CURRENT_BINARY_DIR}/bytecode)
+if(TARGET eventlog_tool AND TARGET eventlog_pipeline AND EVENTLOG_BUILD_KAFKA)
+  list(APPEND environment EVENTLOG_CLI=$<TARGET_FILE:eventlog_tool>)
+endif()
 if(EVENTLOG_SANITIZE STREQUAL "address")
   # Python is not instrumented, and never frees some of its memory.
   execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libasan.so
@@ -25,8 +28,10 @@ endforeach()
 # Independent of the Python version, and of how the module was built.
 if(EVENTLOG_PYTHON AND NOT EVENTLOG_SANITIZE)
   list(GET EVENTLOG_PYTHON 0 python)
-  add_test(NAME "python: source_package.py" COMMAND ${python} -m pytest -q source_package.py
-    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  set_tests_properties("python: source_package.py" PROPERTIES
-    LABELS python TIMEOUT ${eventlog_test_seconds} ENVIRONMENT "${environment}")
+  foreach(file source_package.py outbox_faults.py with_cli.py)
+    add_test(NAME "python: ${file}" COMMAND ${python} -m pytest -q ${file}
+      WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+    set_tests_properties("python: ${file}" PROPERTIES
+      LABELS python TIMEOUT ${eventlog_test_seconds} ENVIRONMENT "${environment}")
+  endforeach()
 endif()

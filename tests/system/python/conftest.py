@@ -1,9 +1,11 @@
+import os
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 import eventlog
+from databases import Database, new_postgres, new_sqlite, postgres_server
 from processes import Processes
 
 
@@ -27,3 +29,24 @@ def log(request: pytest.FixtureRequest, directory: Path) -> Iterator[eventlog.Lo
             return
         with eventlog.open(directory) as guest:
             yield guest
+
+
+@pytest.fixture(scope="session")
+def postgres() -> Iterator[str]:
+    with postgres_server() as server:
+        yield server
+
+
+@pytest.fixture(params=["sqlite", "postgres"])
+def database(request: pytest.FixtureRequest, tmp_path: Path) -> Database:
+    if request.param == "sqlite":
+        return new_sqlite(tmp_path / "shop.db")
+    return new_postgres(request.getfixturevalue("postgres"))
+
+
+@pytest.fixture
+def cli() -> str:
+    """The path of the CLI with connectors."""
+    if not (path := os.environ.get("EVENTLOG_CLI")):
+        pytest.skip("needs the CLI")
+    return path

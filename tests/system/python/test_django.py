@@ -16,7 +16,9 @@ from typing import Any
 import pytest
 
 import eventlog
-from eventlog._retention import settings_of
+from databases import new_postgres
+from eventlog._topics.retention import settings_of
+from eventlog._topics.topic import log_of
 from processes import LONG, Process, Processes, eventually
 from test_pages import Terminal, free_port, listens, read
 
@@ -128,7 +130,11 @@ def test_a_process_pool_survives_crashes_and_time_limits(project: Project) -> No
 def test_removing_keep_from_the_settings_keeps_results_forever(project: Project, tmp_path: Path) -> None:
     def retentions() -> set[float]:
         with eventlog.open(tmp_path / "jobs") as log:
-            return {settings_of(log, name).retention for name in log.topics() if name.startswith("django.default")}
+            return {
+                settings_of(log_of(log.topic(name)), name).retention
+                for name in log.topics()
+                if name.startswith("django.default")
+            }
 
     project.enqueue("[add.enqueue(1, 2)]")
     assert math.inf not in retentions()
@@ -177,3 +183,41 @@ def test_the_page_works_as_printed(
 def test_a_missing_framework_names_the_extra(processes: Processes) -> None:
     code, output = processes.start("sys.modules['django'] = None; import eventlog.django.backend").finish()
     assert code == 1 and "install the extra eventlog-db[django]" in output
+
+
+ENQUEUE_IN_TRANSACTIONS = """
+import os
+from django.db import transaction
+from shop.tasks import *
+with transaction.atomic():
+    print(add.enqueue(1, 1).id)
+    transaction.set_rollback(True)
+with transaction.atomic():
+    kept = count_down.enqueue(2)
+    kept.refresh()
+    print(kept.id, kept.status, flush=True)
+    if os.environ["TASK_OPTIONS"].count("database"):
+        transaction.get_connection().run_on_commit.insert(0, (set(), lambda: os._exit(0), False))
+"""
+
+
+@pytest.mark.parametrize("mode", ["enqueue_on_commit", "sqlite", "postgres"])
+def test_a_job_is_part_of_its_transaction(
+    project: Project, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch, mode: str
+) -> None:
+    """With a database, the process exits directly after the commit."""
+    monkeypatch.setenv("TASK_OPTIONS", json.dumps({mode: True} if "commit" in mode else {"database": "default"}))
+    if mode == "postgres":
+        name, server = new_postgres(request.getfixturevalue("postgres")).url.rpartition("///")[2].split("?")
+        monkeypatch.setenv("POSTGRES", f"name={name}&{server}")
+    project.manage("migrate")
+    dropped, kept, status = project.manage("shell", "-v", "0", "-c", ENQUEUE_IN_TRANSACTIONS).split()
+    assert status == "READY" and project.outcomes([kept]) == [["READY"]]
+    project.manage("eventlog_worker", "--burst", *(["--processes=2"] if mode == "sqlite" else []))
+    [[second]] = project.outcomes([kept])
+    [[third]] = project.outcomes([second])
+    assert project.outcomes([third]) == [[None]]
+    code, output = project.start(
+        "django", "shell", "-c", f"from shop.tasks import *; add.get_result({dropped!r})"
+    ).finish()
+    assert code == 1 and "TaskResultDoesNotExist" in output

@@ -10,7 +10,7 @@ import pytest
 
 import eventlog
 from eventlog import Log
-from eventlog._errors import in_python
+from eventlog._base.errors import in_python
 from processes import ROOT, raises
 
 WRONG = [

@@ -178,7 +178,7 @@ def test_workers_finish_their_jobs_on_a_signal(directory: Path, processes: Proce
         jobs = eventlog.open(directory).queue('jobs')
         def work(job):
             os.kill(os.getpid(), {number:d})
-            while any(run._native for run in jobs._runs):  # until the signal is handled
+            while any(run._native for run in jobs._state._runs):  # until the signal is handled
                 time.sleep(0.01)
             time.sleep(0.1)
         jobs.put('first'), jobs.put('second')

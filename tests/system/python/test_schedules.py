@@ -9,7 +9,10 @@ from typing import Any
 import pytest
 
 import eventlog
-from eventlog._schedule import ScheduledTask, Ticker, parse_schedule
+from eventlog import _core
+from eventlog._jobs.schedule import parse_schedule
+from eventlog._topics.topic import log_of
+from eventlog._worker.ticker import ScheduledTask, Ticker
 from processes import Process, Processes, eventually, raises
 from test_pages import Terminal, read
 
@@ -28,7 +31,9 @@ def start_ticker(log: eventlog.Log, value: str = "job", **options: Any) -> Ticke
     """Does what a worker does when it starts. Unlike a queue, it can declare one task in several versions."""
     schedule = parse_schedule(**NO_OPTIONS | options)
     assert schedule is not None
-    ticker = Ticker(log, [ScheduledTask(log.topic("jobs"), "report", schedule, value, {"task": "report"})])
+    ticker = Ticker(
+        log_of(log.topic("jobs")), [ScheduledTask(log.topic("jobs"), "report", schedule, value, {"task": "report"})]
+    )
     ticker.tick()
     return ticker
 
@@ -188,13 +193,13 @@ def test_deleting_an_invalid_progress_restarts_the_schedule(noon: eventlog.Log) 
 def test_a_worker_that_loses_the_race_enqueues_nothing(noon: eventlog.Log, monkeypatch: pytest.MonkeyPatch) -> None:
     slow, fast = start_ticker(noon, every=HOUR), start_ticker(noon, every=HOUR)
 
-    def write_after_the_other_worker() -> eventlog.Write:
+    def write_after_the_other_worker(*args: Any) -> list[int]:
         monkeypatch.undo()
         fast.tick()
-        return noon.write()
+        return _core.write(*args)
 
     noon.advance(HOUR)
-    monkeypatch.setattr(noon, "write", write_after_the_other_worker)
+    monkeypatch.setattr(_core, "write", write_after_the_other_worker)
     slow.tick()
     assert days_and_times(noon) == ["01 13:00"]
 

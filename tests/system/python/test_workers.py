@@ -216,7 +216,7 @@ def test_time_limits_interrupt_threads_and_coroutines(log: Log) -> None:
 
 
 def test_a_job_that_cannot_be_interrupted_ends_the_run(log: Log, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("eventlog._time_limit.GRACE_SECONDS", 0.05)
+    monkeypatch.setattr("eventlog._worker.time_limit.GRACE_SECONDS", 0.05)
     jobs, lock = log.queue("jobs"), threading.Lock()
     jobs.task(name="stuck", time_limit=0.5)(lambda seconds: lock.acquire(timeout=seconds)).put(LONG)
     with lock, raises("TIMED_OUT", r"job 0 of jobs \(stuck\) is still running"):
@@ -246,7 +246,7 @@ def test_working_runs_tasks_on_the_callers_loop_and_waits_for_them(log: Log) -> 
 def test_working_replaces_the_thread_of_a_stuck_task(
     log: Log, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    monkeypatch.setattr("eventlog._time_limit.GRACE_SECONDS", 0.01)
+    monkeypatch.setattr("eventlog._worker.time_limit.GRACE_SECONDS", 0.01)
     jobs, lock = log.queue("jobs", tries=1), threading.Lock()
     stuck = jobs.task(name="stuck", time_limit=0.5)(lambda: lock.acquire(timeout=LONG))
     thread_name = jobs.task(name="next")(lambda: threading.current_thread().name)
@@ -302,7 +302,7 @@ def test_a_rejection_in_a_task_group_is_not_retried(log: Log) -> None:
 def test_working_raises_at_the_start_but_restarts_later(
     log: Log, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    monkeypatch.setattr("eventlog._working._RESTART_SECONDS", 0.01)
+    monkeypatch.setattr("eventlog._worker.working._RESTART_SECONDS", 0.01)
     jobs = log.queue("jobs")
 
     async def main() -> None:
@@ -398,7 +398,7 @@ def test_sigterm_ends_the_runs_of_all_threads_after_their_jobs(directory: Path, 
         def signal_later(job):
             both.wait()
             os.kill(os.getpid(), signal.SIGTERM)
-            while main._runs:  # until the main thread's own run has ended
+            while main._state._runs:  # until the main thread's own run has ended
                 time.sleep(0.01)
             time.sleep(0.1)
         main.put('x'), other.put('x')
@@ -443,7 +443,7 @@ def test_repeated_signals_end_a_stuck_worker(processes: Processes, options: str,
         jobs = eventlog.open(directory).queue('jobs')
         jobs.task(name='stuck')(lambda: (print('works'), time.sleep(1000))).put()
         def tell():
-            while not any(run._is_closed for run in jobs._runs.copy()):
+            while not any(run._is_closed for run in jobs._state._runs.copy()):
                 time.sleep(0.01)
             print('stopping')
         threading.Thread(target=tell, daemon=True).start()

@@ -9,7 +9,7 @@
     }
 
 It uses `django.tasks` of Django 6, or the backport django-tasks if Django is older or "django_tasks" is an installed
-application. This package uses only the public API of `eventlog`.
+application.
 """
 
 from importlib.util import find_spec

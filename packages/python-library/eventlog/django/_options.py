@@ -8,14 +8,16 @@ from datetime import timedelta
 from importlib import import_module
 from typing import Any, NamedTuple, Self
 
+from django.apps import apps
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 
 from eventlog import Duration
 
+_OUTBOX_APP = "eventlog.django.outbox"
 _TASK_DEFAULTS = {"tries": 20, "backoff": 1.0, "time_limit": None}
 _TASK_OPTIONS = (*_TASK_DEFAULTS, "cron", "every", "zone", "missed")
-_OPTIONS = ("directory", "in_memory", "keep", "imports", "tasks", *_TASK_DEFAULTS)
+_OPTIONS = ("directory", "in_memory", "keep", "imports", "tasks", "enqueue_on_commit", "database", *_TASK_DEFAULTS)
 
 
 class Options(NamedTuple):
@@ -26,6 +28,8 @@ class Options(NamedTuple):
     imports: tuple[str, ...]
     defaults: dict[str, Any]  # keyword arguments of Queue.task
     tasks: dict[str, dict[str, Any]]  # the same, by the path of the task
+    enqueue_on_commit: bool
+    database: str | None  # the alias of the database with the outbox
 
     @classmethod
     def parse(cls, alias: str, params: Mapping[str, Any]) -> Self:
@@ -51,7 +55,8 @@ class Options(NamedTuple):
             tasks[path] = defaults | zone | {name: own[name] for name in own if name not in unset}
         imports = _names(options.get("imports", []), f"{where}['imports']")
         keep = math.inf if options.get("keep") is None else options["keep"]  # replaces a value that the log stores
-        return cls(queues, os.fspath(directory), in_memory, keep, imports, defaults, tasks)
+        on_commit, database = _transaction_options(options, where)
+        return cls(queues, os.fspath(directory), in_memory, keep, imports, defaults, tasks, on_commit, database)
 
     def check_environment(self, alias: str) -> None:
         """Raises `ImproperlyConfigured` or `ImportError` if a worker could not use the directory or the imports."""
@@ -61,6 +66,16 @@ class Options(NamedTuple):
             theirs = params.get("OPTIONS", {}).get("directory") if other != alias else None
             if isinstance(theirs, str | os.PathLike) and os.path.realpath(theirs) == os.path.realpath(self.directory):
                 raise ImproperlyConfigured(f"the backend {other!r} has the same directory; each needs its own")
+            if (
+                other != alias
+                and self.database is not None
+                and params.get("OPTIONS", {}).get("database") == self.database
+            ):
+                raise ImproperlyConfigured(f"the backend {other!r} has the same database, but an outbox has one log")
+        if self.database is not None and not apps.is_installed(_OUTBOX_APP):
+            raise ImproperlyConfigured(
+                f"'database' needs {_OUTBOX_APP!r} in INSTALLED_APPS, whose migration creates a table"
+            )
         for name in self.imports:
             import_module(name)
 
@@ -90,6 +105,17 @@ class Options(NamedTuple):
 def _is_under_test() -> bool:
     """Django's test runner and pytest-django call setup_test_environment, which has no public indicator."""
     return hasattr(getattr(sys.modules.get("django.test.utils"), "_TestState", None), "saved_data")
+
+
+def _transaction_options(options: Mapping[str, Any], where: str) -> tuple[bool, str | None]:
+    on_commit, database = options.get("enqueue_on_commit", False), options.get("database")
+    if not isinstance(on_commit, bool):
+        raise ImproperlyConfigured(f"{where}['enqueue_on_commit'] must be True or False, not {on_commit!r}")
+    if database is not None and (not isinstance(database, str) or database not in settings.DATABASES):
+        raise ImproperlyConfigured(f"{where}['database'] must be a key of DATABASES, not {database!r}")
+    if on_commit and database is not None:
+        raise ImproperlyConfigured(f"{where} needs only one of 'enqueue_on_commit' and 'database'")
+    return on_commit, database
 
 
 def _names(value: object, where: str) -> tuple[str, ...]:

@@ -31,13 +31,21 @@ class Runner:
     """Runs one task on one queue."""
 
     def __init__(
-        self, task: "Task[..., Any]", queue: eventlog.Queue, tries: int, attempts: Attempts, connections: Connections
+        self,
+        task: "Task[..., Any]",
+        queue: eventlog.Queue,
+        tries: int,
+        attempts: Attempts,
+        connections: Connections,
+        end_job: Callable[[bool], None],
     ) -> None:
+        """`end_job` is called after each try, with whether its thread ends."""
         self.task = task
         self._queue = queue
         self._tries = tries
         self._attempts = attempts
         self._connections = connections
+        self._end_job = end_job
 
     @property
     def function(self) -> Callable[..., object]:
@@ -56,7 +64,7 @@ class Runner:
             self._finish(result, TaskResultStatus.SUCCESSFUL, value)
             return value
         finally:
-            self._connections.after_job(thread_ends=False)
+            self._end_job(False)
 
     async def _run_async(self, /, *args: Any, **kwargs: Any) -> object:
         # As for a request under ASGI, all synchronous code of the job runs on one thread of its own.
@@ -72,7 +80,7 @@ class Runner:
                 await sync_to_async(self._finish)(result, TaskResultStatus.SUCCESSFUL, value)
                 return value
             finally:
-                await sync_to_async(self._connections.after_job)(thread_ends=True)
+                await sync_to_async(self._end_job)(True)
 
     def _start(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> "TaskResult[Any]":
         self._connections.before_job()

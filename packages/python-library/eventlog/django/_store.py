@@ -1,21 +1,31 @@
 """The open log of a backend. Django creates a backend object for each thread, and they all share one `Store`."""
 
 import inspect
+import logging
 import os
 import threading
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from datetime import datetime
 from typing import Any
 
 from django.core.exceptions import ImproperlyConfigured
+from django.db import DEFAULT_DB_ALIAS, connections
 
 import eventlog
+from eventlog._jobs.call import DeferredJob
+from eventlog._jobs.task import call_of
+from eventlog._topics.topic import log_of
 from eventlog.django._attempts import Attempts
 from eventlog.django._connections import Connections
 from eventlog.django._discovery import import_task
 from eventlog.django._framework import Task, TaskResult, TaskResultDoesNotExist
+from eventlog.django._on_commit import OnCommit
 from eventlog.django._options import Options
 from eventlog.django._results import read_result
 from eventlog.django._runner import Runner
+
+_RELAY_SECONDS = 60.0
 
 _stores: "dict[tuple[str, int | None], Store]" = {}  # by alias and, for a log in memory, by process
 _locks: dict[int, threading.RLock] = {}  # by process, because another thread may hold the lock during a fork
@@ -30,13 +40,20 @@ class Store:
         self.log = log
         self.connections = Connections()
         self._alias = alias
-        self._options = options
+        self.options = options
         self._tasks: dict[tuple[str, str], tuple[Runner, eventlog.Task[..., Any]]] = {}  # by queue and path
         self.queues = {name: self.open_queue(name, keep=options.keep) for name in options.queues}
         retention = options.attempts_retention()
         self._attempts = {
             name: Attempts(log, f"{queue.name}.workers.attempts", retention) for name, queue in self.queues.items()
         }
+        self._is_bursting = False
+        self._outbox: eventlog.Outbox | None = None
+        self._on_commit: OnCommit | None = None
+        # A test's database changes are never committed, so no relay could read them.
+        if options.enqueue_on_commit or (options.database is not None and options.uses_memory()):
+            self._on_commit = OnCommit(options.database or DEFAULT_DB_ALIAS)
+            log_of(log.topic(self.queues[options.queues[0]].name)).pending_jobs.append(self._on_commit.find)
 
     @staticmethod
     def of(alias: str, options: Options, *, anew: bool = False, now: datetime | None = None) -> "Store":
@@ -44,33 +61,81 @@ class Store:
         in_memory = options.uses_memory()
         key = (alias, os.getpid() if in_memory else None)
         with _lock():
-            if (store := _stores.get(key)) is None or anew or store._options != options:
+            if (store := _stores.get(key)) is None or anew or store.options != options:
                 if store is not None:
                     _stores.pop(key).log.close()
                 log = eventlog.memory(now=now) if in_memory else eventlog.open(options.directory)
                 store = _stores[key] = Store(alias, options, log)
             return store
 
+    def outbox(self) -> eventlog.Outbox | None:
+        """Starts the relay on first use. None unless jobs go through an outbox."""
+        if self.options.database is None or self._on_commit is not None:
+            return None
+        with _lock():
+            if self._outbox is None:
+                self._outbox = self.log.outbox(connections[self.options.database])
+            return self._outbox
+
+    def prepare_to_read(self) -> None:
+        """Makes the jobs of committed transactions visible."""
+        self.outbox()
+        if self._on_commit is not None:
+            self._on_commit.flush()
+
+    @contextmanager
+    def bursting(self) -> Iterator[None]:
+        """For a worker that ends when no job is due: it must not miss the jobs that are on their way to the log."""
+        self._is_bursting = True
+        try:
+            self._await_enqueued_jobs()
+            yield
+        finally:
+            self._is_bursting = False
+
+    def enqueue(
+        self,
+        task: "eventlog.TrackedTask[..., Any]",
+        args: Sequence[Any],
+        kwargs: Mapping[str, Any],
+        on_enqueued: Callable[[str], None],
+    ) -> str:
+        """Returns the job's ID. Passes it to `on_enqueued` once the job is in the log or in the outbox."""
+        if (outbox := self.outbox()) is not None:
+            id = outbox.put(connections[self.options.database or DEFAULT_DB_ALIAS], task, *args, **kwargs).id
+        elif self._on_commit is not None and self._on_commit.is_in_transaction():
+            job = DeferredJob(call_of(task, tuple(args), kwargs))
+            self._on_commit.add(job, lambda: on_enqueued(job.key))
+            return job.key
+        else:
+            self.prepare_to_read()  # keeps the order of the jobs
+            id = task.put(*args, **kwargs).id
+        on_enqueued(id)
+        return id
+
     def open_queue(
         self, name: str, *, timeout: float | None = None, keep: eventlog.Duration | None = None
     ) -> eventlog.Queue:
-        return self.log.queue(f"django.{name}", timeout=timeout, keep=keep, **self._options.for_queue())
+        return self.log.queue(f"django.{name}", timeout=timeout, keep=keep, **self.options.for_queue())
 
     def declare(self, task: "Task[..., Any]", queue_name: str) -> "eventlog.Task[..., Any]":
         """Registers the task with the queue, unless it already is registered."""
         path, queue = task.module_path, self.queues[queue_name]
         with _lock():
             if (queue_name, path) not in self._tasks:
-                is_home = path in self._options.tasks and import_task(path).queue_name == queue_name
-                options = self._options.for_task(path, scheduled=is_home)
+                is_home = path in self.options.tasks and import_task(path).queue_name == queue_name
+                options = self.options.for_task(path, scheduled=is_home)
                 if options.get("cron") is not None or options.get("every") is not None:
                     _check_needs_no_arguments(task)
                 bound = self._bind(task, queue_name)
-                runner = Runner(bound, queue, options["tries"], self._attempts[queue_name], self.connections)
+                runner = Runner(
+                    bound, queue, options["tries"], self._attempts[queue_name], self.connections, self._end_job
+                )
                 self._tasks[queue_name, path] = runner, queue.task(name=path, **options)(runner.function)
             return self._tasks[queue_name, path][1]
 
     def read_result(self, id: str) -> "TaskResult[Any]":
+        self.prepare_to_read()
         for name, queue in self.queues.items():
             try:
                 job = queue.job(id)
@@ -79,6 +144,19 @@ class Store:
                 if error.reason != "UNKNOWN_JOB":
                     raise
         raise TaskResultDoesNotExist(id)
+
+    def _await_enqueued_jobs(self) -> None:
+        self.prepare_to_read()
+        if self._is_bursting and (outbox := self.outbox()) is not None:
+            outbox.catch_up(_RELAY_SECONDS)
+
+    def _end_job(self, thread_ends: bool) -> None:
+        try:
+            self._await_enqueued_jobs()
+        except TimeoutError:
+            logging.getLogger("eventlog").exception("the worker may end before it has received all jobs")
+        finally:
+            self.connections.after_job(thread_ends=thread_ends)
 
     def _find_task(self, job: "eventlog.JobRef[Any]", queue_name: str) -> "Task[..., Any]":
         path = job.task or ""

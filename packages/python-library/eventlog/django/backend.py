@@ -1,6 +1,7 @@
 """The backend for Django's task framework."""
 
 from collections.abc import Mapping, Sequence
+from contextlib import nullcontext
 from datetime import datetime
 from typing import Any, TypeVar
 
@@ -40,18 +41,32 @@ class EventlogBackend(BaseTaskBackend):
 
     def queue(self, name: str = "default") -> eventlog.Queue:
         """Returns the job queue of a Django queue, to count, cancel or redrive its jobs. A result's ID is a job ID."""
-        return self._store.queues[self._check_queue(name)]
+        store = self._store
+        store.prepare_to_read()
+        return store.queues[self._check_queue(name)]
+
+    @property
+    def outbox(self) -> eventlog.Outbox:
+        """The outbox of the option 'database', for its backlog, and for events that go to the backend's log."""
+        if (outbox := self._store.outbox()) is None:
+            raise ImproperlyConfigured("an outbox needs the option 'database', and a log that is not in memory")
+        return outbox
 
     def enqueue(self, task: "Task[..., _T]", args: Sequence[Any], kwargs: Mapping[str, Any]) -> "TaskResult[_T]":
-        """Stores the job durably and immediately, also inside a transaction: use `transaction.on_commit` there."""
+        """Stores the job. Without the option 'database' or 'enqueue_on_commit', it ignores an open transaction."""
         self.validate_task(task)
         result = new_result(task, args, kwargs, id="", status=TaskResultStatus.READY, enqueued_at=None)
         at = task.run_after
         if at is not None and timezone.is_naive(at):
             at = timezone.make_aware(at, timezone.get_default_timezone())
-        job = self._store.declare(task, task.queue_name).options(at=at).put(*result.args, **result.kwargs)
-        update(result, id=job.id, enqueued_at=timezone.now())
-        task_enqueued.send(type(self), task_result=result)
+
+        def on_enqueued(id: str) -> None:
+            update(result, id=id, enqueued_at=timezone.now())
+            task_enqueued.send(type(self), task_result=result)
+
+        store = self._store
+        declared = store.declare(task, task.queue_name).options(at=at)
+        update(result, id=store.enqueue(declared, result.args, result.kwargs, on_enqueued))
         return result
 
     def get_result(self, result_id: str) -> "TaskResult[Any]":
@@ -72,16 +87,15 @@ class EventlogBackend(BaseTaskBackend):
         for name in names:
             for task in tasks:
                 store.declare(task, name)
+        store.prepare_to_read()
         opened = [store.open_queue(name, timeout=0 if burst else None) for name in names]
-        if not self._options.uses_memory():
-            if capacity.get("processes") is not None:
-                close_before_fork()
+        if capacity.get("processes") is not None:
+            if self._options.uses_memory():
+                raise ValueError("processes cannot share a log in memory: set the option 'in_memory' to False")
+            close_before_fork()
+        sharing = store.connections.sharing() if self._options.uses_memory() else nullcontext()
+        with sharing, store.bursting() if burst else nullcontext():
             store.log.run(*opened, **capacity)
-        elif capacity.get("processes") is not None:
-            raise ValueError("processes cannot share a log in memory: set the option 'in_memory' to False")
-        else:
-            with store.connections.sharing():
-                store.log.run(*opened, **capacity)
 
     def clear(self, *, now: datetime | None = None) -> None:
         """For tests: replaces the log in memory with an empty one. With `now`, only `log.advance` moves its clock."""

@@ -1,8 +1,8 @@
-# eventlog::http_sinks: the Elasticsearch and S3 sinks and S3Store, built on libcurl.
+# eventlog::http_sinks: the webhook, Elasticsearch and S3 sinks and S3Store, built on libcurl.
 find_package(nlohmann_json REQUIRED)
 eventlog_connector(http_sinks
   PACKAGES CURL OpenSSL ZLIB
   LIBRARIES eventlog_text CURL::libcurl OpenSSL::Crypto ZLIB::ZLIB
             $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>
   SOURCES aws_credentials.cc aws_roles.cc aws_signature.cc elasticsearch_sink.cc gzip_lines.cc
-          gzip_text.cc http_client.cc s3_bucket.cc s3_sink.cc s3_store.cc)
+          gzip_text.cc http_client.cc s3_bucket.cc s3_sink.cc s3_store.cc webhook_sink.cc)

@@ -20,6 +20,8 @@ unsigned char* BytesOf(std::string* text) { return reinterpret_cast<unsigned cha
 
 std::string HexSha256(std::string_view text) { return absl::BytesToHexString(Sha256(text)); }
 
+}  // namespace
+
 std::string HmacSha256(const std::string& key, const std::string& text) {
   std::string code(kSha256Bytes, '\0');
   EVENTLOG_ASSERT(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
@@ -27,8 +29,6 @@ std::string HmacSha256(const std::string& key, const std::string& text) {
                        BytesOf(&code), nullptr) != nullptr);
   return code;
 }
-
-}  // namespace
 
 std::string Sha256(std::string_view text) {
   std::string hash(kSha256Bytes, '\0');

@@ -31,8 +31,9 @@ std::string EncodeAwsPath(std::string_view path);
 // Like EncodeAwsPath, but also encodes '/'.
 std::string EncodeAwsParameter(std::string_view text);
 
-// Returns the SHA-256 digest as raw bytes.
+// These return raw bytes.
 std::string Sha256(std::string_view text);
+std::string HmacSha256(const std::string& key, const std::string& text);
 
 // Returns all headers of the request, including its signature for S3 in `region`.
 std::vector<std::string> SignAwsRequest(const AwsRequest& request,

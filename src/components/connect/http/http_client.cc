@@ -40,9 +40,9 @@ absl::StatusOr<HttpResult> HttpClient::Send(const HttpCall& call) {
   curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
   curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());
   curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, call.method.c_str());
-  if (!call.body.empty()) {
+  if (!call.body.empty() || call.method == "POST") {
     curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(call.body.size()));
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, call.body.data());
+    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, call.body.empty() ? "" : call.body.data());
   }
   if (!proxy_.url.empty()) {
     curl_easy_setopt(curl, CURLOPT_PROXY, proxy_.url.c_str());
@@ -62,6 +62,9 @@ absl::StatusOr<HttpResult> HttpClient::Send(const HttpCall& call) {
   if (done == CURLE_OK) {
     HttpResult result = {.body = std::move(response.body)};
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &result.status);
+    curl_off_t seconds = 0;
+    curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &seconds);
+    result.retry_after = absl::Seconds(seconds);
     return result;
   }
   const std::string url = call.url.substr(0, call.url.find('?'));

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "base/validation_errors.h"
 #include "curl/curl_call.h"
 #include "eventlog/tls_options.h"
@@ -26,6 +27,7 @@ struct HttpCall {
 struct HttpResult {
   long status = 0;
   std::string body = {};
+  absl::Duration retry_after = absl::ZeroDuration();  // from the header Retry-After
 };
 
 // The default is no proxy.

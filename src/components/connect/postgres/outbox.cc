@@ -4,7 +4,10 @@
 // deleted after a crash. Batches are numbered, and both the position and the database store the
 // last number. A mismatch reveals that the log or the database was restored from a backup.
 #include <algorithm>
+#include <array>
+#include <atomic>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -13,7 +16,6 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/error.h"
-#include "base/mutex.h"
 #include "base/text.h"
 #include "base/validation_errors.h"
 #include "connect/postgres/outbox_schema.h"
@@ -22,6 +24,7 @@
 #include "eventlog/postgres_outbox.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
+#include "io/wake_fd.h"
 #include "text/hex.h"
 
 namespace eventlog::inline v1 {
@@ -30,6 +33,31 @@ namespace {
 
 constexpr int kMaxBatchRows = 1'000;
 constexpr int64_t kMaxBatchBytes = 4 << 20;
+// Counting reads the whole table, so the count is estimated in between.
+constexpr absl::Duration kCountInterval = absl::Seconds(5);
+
+// Transactions that NOTIFY commit one at a time. A process therefore notifies only once per
+// kNotifyInterval, and the relay polls frequently for longer than that after each notification.
+constexpr absl::Duration kNotifyInterval = absl::Milliseconds(50);
+constexpr absl::Duration kFastPollTime = absl::Milliseconds(100);
+constexpr absl::Duration kFastPollInterval = absl::Milliseconds(10);
+// A transaction that has notified cannot be prepared.
+constexpr char kInsertAndNotify[] =
+    "WITH added AS ({}) SELECT pg_notify('eventlog_outbox', 'OUTBOX') "
+    "WHERE current_setting('max_prepared_transactions') = '0'";
+
+absl::Duration Now() { return Clock::System()->Monotonic(); }
+
+bool IsNotificationDue(const PGconn* connection, std::string_view table) {
+  static std::array<std::atomic<int64_t>, 64> next_ms;  // a collision only delays the relay
+  const char* const database = PQdb(connection);
+  std::atomic<int64_t>& next =
+      next_ms[std::hash<std::string>()(fmt::format("{} {}", database ? database : "", table)) %
+              next_ms.size()];
+  if (absl::ToInt64Milliseconds(Now()) < next) return false;
+  next = absl::ToInt64Milliseconds(Now() + kNotifyInterval);
+  return true;
+}
 
 // Query for the next batch. It returns at most $1 rows, and stops once their values total $2 bytes.
 // NUMBER is replaced with the first expression of the table's index.
@@ -102,9 +130,14 @@ absl::StatusOr<Headers> HeadersOf(std::string_view text) {
 
 class Outbox final : public SourceTask {
  public:
-  explicit Outbox(PostgresOutboxOptions options) : options_(std::move(options)) {}
+  explicit Outbox(PostgresOutboxOptions options) : options_(std::move(options)) {
+    absl::StatusOr<internal::EventFd> wake = internal::EventFd::Create();
+    created_ = wake.status();
+    if (wake.ok()) wake_.emplace(*std::move(wake));
+  }
 
   absl::Status CheckOptions() const override {
+    EVENTLOG_RETURN_IF_ERROR(created_);
     internal::ValidationErrors errors;
     const std::string_view problem = ValidateConnection(options_.connection);
     errors.Require(problem.empty(), problem);
@@ -123,7 +156,8 @@ class Outbox final : public SourceTask {
     // Use READ COMMITTED, because a schema upgrade rewrites the outbox table, and the table then
     // appears empty to a transaction with an older snapshot.
     EVENTLOG_RETURN_IF_ERROR(
-        session_.Execute("SET default_transaction_isolation = 'read committed'"));
+        session_.Execute("SET default_transaction_isolation = 'read committed'; "
+                         "LISTEN eventlog_outbox"));
     EVENTLOG_RETURN_IF_ERROR(session_.Lock(Statement("outbox OUTBOX")));
     EVENTLOG_RETURN_IF_ERROR(FindTable());
     EVENTLOG_RETURN_IF_ERROR(InspectTable());
@@ -131,19 +165,27 @@ class Outbox final : public SourceTask {
         const Result counted,
         session_.Query(Statement("SELECT last_value::text FROM OUTBOX_batches")));
     batches_ = NumberField(counted, 0, 0);
+    warns_of_other_log_ = position.empty() && batches_ > 0;
+    next_count_ = -absl::InfiniteDuration();
     if (position.empty()) return absl::OkStatus();
     EVENTLOG_ASSIGN_OR_RETURN(const Batch last, Batch::FromPosition(position));
     EVENTLOG_RETURN_IF_ERROR(Compare(last.number));
     return DeleteBatch(last);
   }
 
-  absl::Status Poll(absl::Duration timeout, SourceRecords* out) override EVENTLOG_LOCKS(mutex_) {
-    const absl::Duration end = Clock::System()->Monotonic() + timeout;
+  absl::Status Poll(absl::Duration timeout, SourceRecords* out) override {
+    const absl::Duration end = Now() + timeout;
     out->position = position_;
+    if (std::exchange(warns_of_other_log_, false)) {
+      out->warning = Statement(
+          "this log has no position for the outbox, but OUTBOX has delivered events before; they "
+          "are missing here if the log is new or was restored from a backup");
+    }
     while (true) {
       EVENTLOG_RETURN_IF_ERROR(Read(out));
+      EVENTLOG_RETURN_IF_ERROR(CountRemaining(out));
       if (!out->records.empty()) return MakeDurable();
-      const absl::Duration left = end - Clock::System()->Monotonic();
+      const absl::Duration left = end - Now();
       if (left <= absl::ZeroDuration() || !Pause(std::min(left, options_.poll_interval))) {
         return absl::OkStatus();
       }
@@ -160,9 +202,7 @@ class Outbox final : public SourceTask {
 
   void Wakeup() override {
     session_.Wakeup();
-    internal::MutexLock lock(&mutex_);
-    woken_ = true;
-    changed_.NotifyAll();
+    if (wake_.has_value()) wake_->Wake();
   }
 
  private:
@@ -234,15 +274,31 @@ class Outbox final : public SourceTask {
                       "nextval('OUTBOX_commits') WHERE commit_number IS NULL"));
       }
       EVENTLOG_ASSIGN_OR_RETURN(Headers headers, HeadersOf(Field(rows, row, 8)));
+      if (options_.add_id && !headers.view().Last("id").has_value()) {
+        headers.Add("id", Field(rows, row, 1));
+      }
       ids.Add(NumberField(rows, row, 0));
       tokens.Add(Field(rows, row, 1));
       out->records.push_back({.topic = std::string(Field(rows, row, 4)),
+                              .offset = NumberField(rows, row, 0),
                               .timestamp = absl::FromUnixMillis(NumberField(rows, row, 7)),
                               .key = BytesField(rows, row, 5),
                               .value = BytesField(rows, row, 6),
                               .headers = std::move(headers)});
     }
     out->position = Batch{batches_ + 1, ids.text(), tokens.text()}.ToPosition();
+    return absl::OkStatus();
+  }
+
+  absl::Status CountRemaining(SourceRecords* out) {
+    if (!out->caught_up && Now() >= next_count_) {
+      EVENTLOG_ASSIGN_OR_RETURN(const Result counted,
+                                session_.Query(Statement("SELECT count(*)::text FROM OUTBOX")));
+      rows_ = NumberField(counted, 0, 0);
+      next_count_ = Now() + kCountInterval;
+    }
+    rows_ = out->caught_up ? 0 : std::max<int64_t>(rows_ - std::ssize(out->records), 1);
+    out->remaining = rows_;
     return absl::OkStatus();
   }
 
@@ -278,11 +334,14 @@ class Outbox final : public SourceTask {
     return absl::OkStatus();
   }
 
-  // Sleeps for `time`. Returns false if Wakeup was called before or during the sleep.
-  bool Pause(absl::Duration time) EVENTLOG_LOCKS(mutex_) {
-    internal::MutexLock lock(&mutex_);
-    if (!woken_) changed_.WaitFor(&mutex_, time);
-    return !std::exchange(woken_, false);
+  // Waits for a notification, at most for `time`. Returns false if Wakeup was called before or
+  // during the wait.
+  bool Pause(absl::Duration time) {
+    if (Now() < fast_polls_end_) time = std::min(time, kFastPollInterval);
+    if (session_.AwaitNotification(FullName(options_.table), wake_->fd(), time)) {
+      fast_polls_end_ = Now() + kFastPollTime;
+    }
+    return !wake_->Take();
   }
 
   const PostgresOutboxOptions options_;
@@ -290,9 +349,12 @@ class Outbox final : public SourceTask {
   std::string position_;          // the last position that the log has stored
   int64_t batches_ = 0;           // number of batches that the database has delivered
   bool has_fast_layout_ = false;  // see outbox_schema.h
-  internal::Mutex mutex_;
-  internal::CondVar changed_;
-  bool woken_ ABSL_GUARDED_BY(mutex_) = false;
+  bool warns_of_other_log_ = false;
+  int64_t rows_ = 0;  // about how many rows follow the last batch
+  absl::Duration next_count_;
+  absl::Duration fast_polls_end_;
+  absl::Status created_;  // whether wake_ could be created
+  std::optional<internal::WakeFd> wake_;
 };
 
 }  // namespace
@@ -317,10 +379,13 @@ absl::Status AppendToOutbox(pg_conn* connection, std::string_view topic,
   if (record.timestamp.has_value()) {
     timestamp = std::to_string(absl::ToUnixMillis(*record.timestamp));
   }
-  const std::string insert = postgres::ForTable(
-      table,
+  std::string insert =
       "INSERT INTO OUTBOX(topic, key_bytes, value_bytes, headers_bytes, timestamp) VALUES "
-      "($1, $2, $3, $4, coalesce(timestamptz 'epoch' + $5 * interval '1 ms', now()))");
+      "($1, $2, $3, $4, coalesce(timestamptz 'epoch' + $5 * interval '1 ms', now()))";
+  if (postgres::IsNotificationDue(connection, table)) {
+    insert = fmt::format(postgres::kInsertAndNotify, insert);
+  }
+  insert = postgres::ForTable(table, insert);
   const postgres::Parameters parameters = {std::string(topic), bytes(record.key),
                                            bytes(record.value),
                                            postgres::NamesAndValues(record.headers), timestamp};

@@ -11,6 +11,7 @@
 #include "base/no_cancellation.h"
 #include "eventlog/clock.h"
 #include "eventlog/status_macros.h"
+#include "io/awaited.h"
 
 namespace eventlog::inline v1::postgres {
 namespace {
@@ -182,6 +183,23 @@ absl::Status Session::Lock(const std::string& name) {
 }
 
 // --- waiting
+
+bool Session::AwaitNotification(std::string_view payload, int wake_fd, absl::Duration timeout) {
+  if (TakeNotifications(payload)) return true;
+  internal::Awaited events[] = {{PQsocket(connection_.get())}, {wake_fd}};
+  WaitForAny(events, timeout);
+  PQconsumeInput(connection_.get());  // the next statement reports an error
+  return TakeNotifications(payload);
+}
+
+bool Session::TakeNotifications(std::string_view payload) {
+  bool found = false;
+  while (PGnotify* const notification = PQnotifies(connection_.get())) {
+    found = found || notification->extra == payload;
+    PQfreemem(notification);
+  }
+  return found;
+}
 
 absl::Status Session::Begin() {
   woken_ = false;

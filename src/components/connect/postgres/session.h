@@ -45,6 +45,9 @@ class Session {
 
   // Acquires the advisory lock with this name, and holds it until the session ends.
   absl::Status Lock(const std::string& name);
+  // Waits until the server sends something, `wake_fd` is readable, or `timeout` expires. Returns
+  // whether a notification with this payload has arrived since the last call.
+  bool AwaitNotification(std::string_view payload, int wake_fd, absl::Duration timeout);
 
  private:
   struct Finish {
@@ -59,6 +62,7 @@ class Session {
   // COPY, returns as soon as the COPY has started.
   absl::StatusOr<Result> AwaitResult(bool was_sent);
   absl::Status Flush();
+  bool TakeNotifications(std::string_view payload);
   absl::Status Await(short events);
   bool IsServerAlive() const;
   absl::Status End(absl::Status why);

@@ -1,6 +1,7 @@
-# eventlog::sqlite: an outbox source, built on libsqlite3.
+# eventlog::sqlite: an outbox source and an inbox sink, built on libsqlite3.
 # CMake 4 renamed the target that FindSQLite3 defines.
 set(EVENTLOG_SQLITE3 $<IF:$<TARGET_EXISTS:SQLite3::SQLite3>,SQLite3::SQLite3,SQLite::SQLite3>
   CACHE INTERNAL "The libsqlite3 target")
 eventlog_connector(sqlite
-  PACKAGES SQLite3 LIBRARIES ${EVENTLOG_SQLITE3} SOURCES outbox.cc outbox_reader.cc statement.cc)
+  PACKAGES SQLite3 LIBRARIES ${EVENTLOG_SQLITE3}
+  SOURCES commit_watch.cc inbox.cc outbox.cc outbox_reader.cc outbox_source.cc statement.cc)

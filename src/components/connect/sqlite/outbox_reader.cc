@@ -22,7 +22,6 @@ namespace {
 
 using internal::ToAbsl;
 
-constexpr absl::Duration kWaitForWriters = absl::Seconds(5);
 constexpr int kMaxRows = 1000;  // maximum number of rows per write to the log
 
 // Row IDs are in commit order, because SQLite has one writer at a time and AUTOINCREMENT never
@@ -51,6 +50,11 @@ constexpr char kRows[] = R"(SELECT id, topic, key, value, headers,
   CASE WHEN typeof(timestamp) IN ('integer', 'real') THEN timestamp
        ELSE CAST(round((julianday(timestamp) - 2440587.5) * 86400000) AS INTEGER) END,
   token FROM eventlog_outbox WHERE id > ? ORDER BY id LIMIT ?)";
+
+// Matching the row's random token ensures that nothing is deleted from a different database.
+constexpr char kDeleteRows[] = R"(DELETE FROM eventlog_outbox WHERE id IN (
+  SELECT id FROM eventlog_outbox
+  WHERE id < (SELECT id FROM eventlog_outbox WHERE id = ? AND token = ?) ORDER BY id LIMIT ?))";
 
 // Values of the byte between a header's key and its value, which marks whether the value is null.
 constexpr char kNullValue = 0;
@@ -93,9 +97,11 @@ absl::StatusOr<OutboxPosition> OutboxPosition::FromText(std::string_view text) {
   return position;
 }
 
-absl::StatusOr<OutboxReader> OutboxReader::Open(const std::string& path, std::string group) {
+absl::StatusOr<OutboxReader> OutboxReader::Open(const SqliteOutboxOptions& options) {
+  const std::string& path = options.database;
   OutboxReader reader;
-  reader.group_ = std::move(group);
+  reader.group_ = options.name;
+  reader.adds_id_ = options.add_id;
   // Record the file's identity before opening it, so that no replacement of the file is missed.
   reader.Watch(internal::AbsolutePath(path));
   EVENTLOG_ASSIGN_OR_RETURN(reader.database_,
@@ -118,7 +124,7 @@ absl::StatusOr<OutboxReader> OutboxReader::Open(const std::string& path, std::st
   EVENTLOG_ASSIGN_OR_RETURN(reader.position_query_, Statement::Prepare(database, kPositionQuery));
   EVENTLOG_ASSIGN_OR_RETURN(reader.rows_, Statement::Prepare(database, kRows));
   reader.Watch(reader.path_);  // with symbolic links resolved
-  reader.Watch(reader.path_ + "-wal");
+  reader.Watch(reader.wal_path());
   // The application may have just created the -wal file without syncing its directory.
   const std::string directory = reader.path_.substr(0, reader.path_.rfind('/') + 1);
   EVENTLOG_RETURN_IF_ERROR(FileSystem::Posix()->SyncDirectory(directory));
@@ -137,13 +143,20 @@ bool OutboxReader::IsReplaced() const {
                      [](const Name& name) { return internal::IdentityOf(name.path) != name.file; });
 }
 
+absl::StatusOr<int64_t> OutboxReader::CountDeletedRows() {
+  EVENTLOG_ASSIGN_OR_RETURN(
+      Statement first, Statement::Prepare(database_.get(), "SELECT min(id) FROM eventlog_outbox"));
+  EVENTLOG_RETURN_IF_ERROR(first.Step());
+  return first.IsNull(0) ? last_id_ : first.Integer(0) - 1;
+}
+
 absl::Status OutboxReader::Check(const OutboxPosition& position, bool may_be_deleted) {
-  if (position.id == 0) return absl::OkStatus();
   position_query_.Reset();
   position_query_.Bind(0, position.id);
   EVENTLOG_RETURN_IF_ERROR(position_query_.Step().status());
-  const bool token_matches = position_query_.Bytes(0) == position.token;
-  const bool was_deleted = position_query_.IsNull(0) && position_query_.Integer(1) >= position.id;
+  last_id_ = position_query_.Integer(1);
+  const bool token_matches = position.id == 0 || position_query_.Bytes(0) == position.token;
+  const bool was_deleted = position_query_.IsNull(0) && last_id_ >= position.id;
   position_query_.Reset();
   if (token_matches || (was_deleted && may_be_deleted)) return absl::OkStatus();
   return absl::FailedPreconditionError(fmt::format(
@@ -168,6 +181,7 @@ absl::Status OutboxReader::Read(int64_t max_bytes, OutboxPosition* position, Sou
   const absl::Status ended = Execute(database_.get(), "COMMIT");
   EVENTLOG_RETURN_IF_ERROR(read);
   EVENTLOG_RETURN_IF_ERROR(ended);
+  out->remaining = out->caught_up ? 0 : std::max<int64_t>(last_id_ - end.id, 0);
   *position = std::move(end);
   return absl::OkStatus();
 }
@@ -177,9 +191,6 @@ absl::Status OutboxReader::ReadRows(int64_t max_bytes, OutboxPosition* position,
   rows_.Reset();
   rows_.Bind(0, position->id);
   rows_.Bind(1, kMaxRows);
-  const auto optional = [this](int column) {
-    return rows_.IsNull(column) ? std::nullopt : std::optional(std::string(rows_.Bytes(column)));
-  };
   int64_t bytes = 0;
   while (bytes < max_bytes) {
     EVENTLOG_ASSIGN_OR_RETURN(const bool has_row, rows_.Step());
@@ -187,20 +198,37 @@ absl::Status OutboxReader::ReadRows(int64_t max_bytes, OutboxPosition* position,
       out->caught_up = out->records.size() < kMaxRows;
       break;
     }
-    Record& record = out->records.emplace_back();
-    record.topic = std::string(rows_.Bytes(1));
-    record.key = optional(2);
-    record.value = optional(3);
-    EVENTLOG_ASSIGN_OR_RETURN(record.headers, HeadersOf(rows_, 4));
-    // If a text timestamp is invalid or out of range, the record gets the current time.
-    const int64_t time_ms = rows_.Integer(5);
-    if (!rows_.IsNull(5) && time_ms >= 0) record.timestamp = absl::FromUnixMillis(time_ms);
+    AddRecord(out);
     *position = {rows_.Integer(0), std::string(rows_.Bytes(6))};
     bytes += static_cast<int64_t>(rows_.Bytes(2).size() + rows_.Bytes(3).size() +
-                                  rows_.Bytes(4).size() + record.topic.size());
+                                  rows_.Bytes(4).size() + rows_.Bytes(1).size());
   }
   rows_.Reset();
   return absl::OkStatus();
+}
+
+void OutboxReader::AddRecord(SourceRecords* out) {
+  const auto optional = [this](int column) {
+    return rows_.IsNull(column) ? std::nullopt : std::optional(std::string(rows_.Bytes(column)));
+  };
+  Record record = {.topic = std::string(rows_.Bytes(1)),
+                   .offset = rows_.Integer(0),
+                   .key = optional(2),
+                   .value = optional(3)};
+  if (absl::StatusOr<Headers> headers = HeadersOf(rows_, 4); headers.ok()) {
+    record.headers = *std::move(headers);
+  } else {
+    record.headers.Add("headers", rows_.Bytes(4));
+    out->errors[out->records.size()] = headers.status();
+  }
+  if (adds_id_ && !record.headers.view().Last("id").has_value()) {
+    record.headers.Add(
+        "id", absl::StrCat(record.offset, "-", absl::BytesToHexString(ToAbsl(rows_.Bytes(6)))));
+  }
+  // If a text timestamp is invalid or out of range, the record gets the current time.
+  const int64_t time_ms = rows_.Integer(5);
+  if (!rows_.IsNull(5) && time_ms >= 0) record.timestamp = absl::FromUnixMillis(time_ms);
+  out->records.push_back(std::move(record));
 }
 
 absl::StatusOr<Headers> OutboxReader::HeadersOf(const Statement& row, int column) {
@@ -232,6 +260,14 @@ absl::Status OutboxReader::Sync() {
   return absl::OkStatus();
 }
 
+absl::Status DeleteRowsBefore(sqlite3* database, const OutboxPosition& position, int64_t limit) {
+  EVENTLOG_ASSIGN_OR_RETURN(Statement remove, Statement::Prepare(database, kDeleteRows));
+  remove.Bind(0, position.id);
+  remove.BindBlob(1, position.token);
+  remove.Bind(2, limit);
+  return remove.Step().status();
+}
+
 std::string EncodeHeaders(const HeadersView& headers) {
   std::string bytes;
   for (const Header& header : headers) {
@@ -243,3 +279,5 @@ std::string EncodeHeaders(const HeadersView& headers) {
 }
 
 }  // namespace eventlog::inline v1::sqlite
+
+std::string eventlog::SqliteOutboxSchema() { return absl::StrCat(sqlite::kSchema, ";\n"); }

@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "connect/sqlite/statement.h"
-#include "eventlog/connector.h"
+#include "eventlog/sqlite_outbox.h"
 #include "io/file_identity.h"
 
 namespace eventlog::inline v1::sqlite {
@@ -29,11 +29,13 @@ struct OutboxPosition {
 
 class OutboxReader {
  public:
-  // Opens the database, and creates the outbox table if it is missing. `group` is the consumer
-  // group that stores the outbox position; error messages name it. Fails with FailedPrecondition if
-  // the database is not in WAL mode.
-  static absl::StatusOr<OutboxReader> Open(const std::string& path, std::string group);
+  // Opens the database, and creates the outbox table if it is missing. Fails with
+  // FailedPrecondition if the database is not in WAL mode.
+  static absl::StatusOr<OutboxReader> Open(const SqliteOutboxOptions& options);
 
+  std::string wal_path() const { return path_ + "-wal"; }
+  // Returns how many rows have been deleted from the start of the table.
+  absl::StatusOr<int64_t> CountDeletedRows();
   // Whether the database files that this reader has open were deleted or replaced. Applications
   // then write to files that the reader does not see.
   bool IsReplaced() const;
@@ -41,8 +43,8 @@ class OutboxReader {
   // database is older than the position, or if the row was deleted and `may_be_deleted` is false.
   absl::Status Check(const OutboxPosition& position, bool may_be_deleted = false);
   // Reads the rows after `*position`, fsyncs the database so that they are durable, and advances
-  // `*position`. Sets `out->caught_up`. Fails with FailedPrecondition if the database has reverted
-  // to an older state.
+  // `*position`. Sets `out->caught_up` and `out->remaining`. Fails with FailedPrecondition if the
+  // database has reverted to an older state.
   absl::Status Read(int64_t max_bytes, OutboxPosition* position, SourceRecords* out);
 
  private:
@@ -54,16 +56,22 @@ class OutboxReader {
   OutboxReader() = default;
   void Watch(std::string path);
   absl::Status ReadRows(int64_t max_bytes, OutboxPosition* position, SourceRecords* out);
+  void AddRecord(SourceRecords* out);
   absl::StatusOr<Headers> HeadersOf(const Statement& row, int column);
   absl::Status Sync();
 
   std::string path_;
-  std::string group_;
+  std::string group_;  // stores the position; error messages name it
+  bool adds_id_ = false;
+  int64_t last_id_ = 0;      // the highest ID ever assigned, at the last Check
   std::vector<Name> names_;  // the watched database files
   Database database_;
   Statement position_query_;  // selects the token of a row, and the highest ID ever assigned
   Statement rows_;
 };
+
+// Deletes up to `limit` of the rows before `position`, if that is a row of this database.
+absl::Status DeleteRowsBefore(sqlite3* database, const OutboxPosition& position, int64_t limit);
 
 // Encodes headers in the binary format that SqliteOutbox::Append stores. Rows that an application
 // inserts with SQL have their headers as a JSON object instead.

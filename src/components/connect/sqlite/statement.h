@@ -15,6 +15,8 @@
 
 namespace eventlog::inline v1::sqlite {
 
+inline constexpr absl::Duration kWaitForWriters = absl::Seconds(5);
+
 struct CloseDatabase {
   void operator()(sqlite3* database) const { sqlite3_close(database); }
 };

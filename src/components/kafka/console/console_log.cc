@@ -93,12 +93,12 @@ absl::Status ConsoleLog::Move(const std::string& group,
                               absl::Span<const TopicPartitionOffset> offsets) {
   const internal::Call call(engine_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  if (!engine_->role().writes_files()) {
+  if (!engine_->role().writes_files() && !engine_->is_guest()) {
     return absl::PermissionDeniedError(
         "cannot reset offsets in a read-only log: use the process that has the log open for "
         "writing");
   }
-  return engine_->groups()->Alter(group, offsets);
+  return engine_->Mutate([&](auto& mutations) { return mutations.AlterOffsets(group, offsets); });
 }
 
 absl::StatusOr<JobQueue> ConsoleLog::Jobs(const std::string& group, const std::string& topic) {

@@ -176,6 +176,17 @@ void StampBatch(int64_t now_ms, ClientBatch* batch) {
   batch->pin = stamped;
 }
 
+void RemoveForeignCodec(ClientBatch* batch) {
+  internal::BatchHeader& header = batch->header;
+  const internal::Codec codec = internal::CodecOf(header.attributes);
+  if (codec == internal::Codec::kNone || codec == internal::Codec::kLz4) return;
+  const auto body = std::make_shared<const std::string>(std::move(batch->uncompressed));
+  header.attributes = internal::WithCodec(header.attributes, internal::Codec::kNone);
+  header.kafka_crc = 0;
+  batch->body = batch->records = *body;
+  batch->pin = body;
+}
+
 std::size_t BatchBytes(const internal::StoredBatch& batch) {
   return kHeaderEnd + BodyOf(batch).size();
 }

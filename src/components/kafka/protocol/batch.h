@@ -41,6 +41,9 @@ ErrorCode DecodeClientBatch(std::string_view bytes, std::size_t most, int64_t no
 // Sets the timestamp of all records to `now_ms`, as for message.timestamp.type=LogAppendTime.
 void StampBatch(int64_t now_ms, ClientBatch* batch);
 
+// Makes the batch uncompressed, unless its codec is one that the core library has.
+void RemoveForeignCodec(ClientBatch* batch);
+
 // Returns the size of a stored batch in Kafka's wire format.
 std::size_t BatchBytes(const internal::StoredBatch& batch);
 // Writes the batch to `to` in Kafka's wire format, and returns the end of the written bytes.

@@ -21,7 +21,8 @@ add_compile_definitions(EVENTLOG_ELASTICSEARCH="${ELASTICSEARCH}" EVENTLOG_JAVA_
   EVENTLOG_SEAWEEDFS="${SEAWEEDFS}")
 
 eventlog_test(http_sinks
-  aws_test.cc elasticsearch_test.cc http_client_test.cc s3_store_test.cc s3_test.cc)
+  aws_test.cc elasticsearch_test.cc http_client_test.cc s3_store_test.cc s3_test.cc
+  webhook_test.cc)
 add_dependencies(http_sinks_tests sink_program)
 target_link_libraries(http_sinks_tests PRIVATE
   eventlog_http_sinks CURL::libcurl OpenSSL::Crypto ZLIB::ZLIB)

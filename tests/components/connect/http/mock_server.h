@@ -29,6 +29,7 @@ class MockServer {
   struct Response {
     int status = 200;
     std::string body = {};
+    std::string headers = {};  // each ends with "\r\n"
   };
   // Runs on the server's thread. Returning nullopt drops the connection.
   using Handler = std::function<std::optional<Response>(const Request& request)>;
@@ -70,7 +71,7 @@ class MockServer {
         if (!response.has_value()) break;
         const std::string text = "HTTP/1.1 " + std::to_string(response->status) +
                                  " -\r\nContent-Length: " + std::to_string(response->body.size()) +
-                                 "\r\n\r\n" + response->body;
+                                 "\r\n" + response->headers + "\r\n" + response->body;
         if (send(client, text.data(), text.size(), MSG_NOSIGNAL) < 0) break;
       }
       client_ = -1;

@@ -1,5 +1,5 @@
 // Workloads of connectors. Every process tries to start each connector, so all but one are
-// standbys.
+// standbys. Some repeat Start themselves, and the others set the option.
 #include <sqlite3.h>
 
 #include <memory>
@@ -67,7 +67,7 @@ class Sources final : public Workload {
           connector_,
           Connector::Start(
               log_, std::make_unique<CountingSource>(&facts_.series[0], Pacer(&member_.facts())),
-              {.name = "source", .retry_backoff = kRetryBackoff}));
+              {.name = "source", .retry_backoff = kRetryBackoff, .standby = rng_.Chance(2)}));
     }
     return StatusOf(connector_->Describe(), &connector_);
   }
@@ -123,7 +123,10 @@ class Sinks final : public Workload {
       EVENTLOG_ASSIGN_OR_RETURN(
           connector_,
           Connector::Start(log_, std::make_unique<OffsetSink>(&member_.facts(), is_read_only_),
-                           {.name = "sink", .topics = {"sunk"}, .retry_backoff = kRetryBackoff}));
+                           {.name = "sink",
+                            .topics = {"sunk"},
+                            .retry_backoff = kRetryBackoff,
+                            .standby = rng_.Chance(2)}));
     }
     return StatusOf(connector_->Describe(), &connector_);
   }
@@ -166,7 +169,8 @@ class Outboxes final : public Workload {
       EVENTLOG_ASSIGN_OR_RETURN(outbox_,
                                 SqliteOutbox::Open(log_, {.database = path_,
                                                           .name = SinceRestore("outbox"),
-                                                          .poll_interval = absl::Milliseconds(5)}));
+                                                          .poll_interval = absl::Milliseconds(5),
+                                                          .standby = rng_.Chance(2)}));
     }
     if (rng_.Chance(16)) outbox_->DeleteRelayed(database_).IgnoreError();
     return StatusOf(outbox_->connector().Describe(), &outbox_);
@@ -207,9 +211,10 @@ class Mirrors final : public Workload {
     if (!mirror_.has_value()) {
       EVENTLOG_RETURN_IF_ERROR(YieldToGuests());
       const KafkaClientOptions kafka = {.bootstrap_servers = member_.facts().cluster_address.Get()};
-      EVENTLOG_ASSIGN_OR_RETURN(
-          mirror_, KafkaMirror::Start(
-                       log_, {.kafka = kafka, .name = names_[own_], .topics = {names_[own_]}}));
+      EVENTLOG_ASSIGN_OR_RETURN(mirror_, KafkaMirror::Start(log_, {.kafka = kafka,
+                                                                   .name = names_[own_],
+                                                                   .topics = {names_[own_]},
+                                                                   .standby = rng_.Chance(2)}));
     }
     return StatusOf(mirror_->Describe().connector, &mirror_);
   }

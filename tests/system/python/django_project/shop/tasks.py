@@ -81,3 +81,9 @@ def leak_transaction() -> None:
 @tasks.task
 def was_pool_closed() -> bool:
     return "pool closed" in calls
+
+
+@tasks.task
+def count_down(number: int) -> str | None:
+    with transaction.atomic():
+        return count_down.enqueue(number - 1).id if number else None

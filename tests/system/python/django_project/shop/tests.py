@@ -17,7 +17,7 @@ from django.test import TestCase, override_settings
 import eventlog
 from eventlog.django import TaskAborted
 from shop.framework import exceptions, signals, tasks
-from shop.tasks import add, calls, fail, note, query, query_async, reject, unstorable
+from shop.tasks import add, calls, count_down, fail, note, query, query_async, reject, unstorable
 
 NOON = datetime(2030, 1, 1, 12, tzinfo=UTC)
 HOUR = timedelta(hours=1)
@@ -220,3 +220,41 @@ class BackendTest(TestCase):
     def test_clear_does_not_touch_a_directory(self) -> None:
         with with_options(in_memory=False):
             self.assertRaisesRegex(RuntimeError, "needs a log in memory", backend.clear)
+
+
+@with_options(enqueue_on_commit=True)
+class OnCommitTest(TestCase):
+    def setUp(self) -> None:
+        self.backend = tasks.task_backends["default"]
+        self.backend.clear(now=NOON)
+
+    def test_only_the_jobs_of_committed_blocks_run(self) -> None:
+        outside = add.enqueue(1, 1)
+        with transaction.atomic():
+            kept, cancelled = add.enqueue(1, 2), add.enqueue(1, 3)
+            with transaction.atomic():
+                dropped = add.enqueue(1, 4)
+                transaction.set_rollback(True)
+            self.assertEqual((add.get_result(kept.id).status, add.get_result(kept.id).args), ("READY", [1, 2]))
+            self.assertEqual(self.backend.queue().counts().waiting, 1)
+        self.assertTrue(self.backend.queue().job(cancelled.id).cancel())
+        work(outside, kept, cancelled)
+        self.assertEqual((outside.return_value, kept.return_value, kept.attempts), (2, 3, 1))
+        self.assertEqual((cancelled.status, self.backend.queue().job(kept.id).id), ("FAILED", kept.id))
+        with self.assertRaises(exceptions.TaskResultDoesNotExist):
+            dropped.refresh()
+
+    def test_captured_callbacks_store_each_job_once(self) -> None:
+        with self.captureOnCommitCallbacks(execute=True), transaction.atomic():
+            add.enqueue(1, 2)
+        self.assertEqual(self.backend.queue().counts().waiting, 1)
+
+    def test_a_burst_includes_the_jobs_of_its_tasks(self) -> None:
+        first = count_down.enqueue(1)
+        work(first)
+        self.assertEqual(count_down.get_result(first.return_value).status, "SUCCESSFUL")
+
+
+@with_options(database="default")
+class OutboxTest(OnCommitTest):
+    pass

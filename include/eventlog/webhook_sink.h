@@ -1,0 +1,41 @@
+// Delivers records as webhooks, following https://www.standardwebhooks.com. Link
+// eventlog::http_sinks.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "absl/time/time.h"
+#include "eventlog/connector.h"
+#include "eventlog/tls_options.h"
+
+namespace eventlog::inline v1 {
+
+// Checked by Connector::Start.
+struct WebhookSinkOptions {
+  // The receiver's URL, without credentials: "https://shipping.example/hooks". Error messages show
+  // it without the query.
+  std::string url = {};
+  // A file with one signing secret per line, each "whsec_" followed by Base64. Each request is
+  // signed with all of them, so that you can rotate a secret. The file is read again for each
+  // batch. Default: requests are not signed.
+  std::string secret_file = {};
+  // For `https`: ca_file is the CA that signed the receiver's certificate, unless the system trusts
+  // it; the certificate is for a receiver that requires a client certificate. Default: none.
+  TlsOptions tls = {};
+  // The URL of an HTTP proxy. Default: none.
+  std::string proxy = {};
+  // How long the receiver may be silent before a request fails. Default 30 s; 1 s to 1 h.
+  absl::Duration timeout = absl::Seconds(30);
+};
+
+// Returns a sink for Connector::Start that posts the value of each record, one at a time and in the
+// order of each partition. A record can be delivered again after a crash or a timeout, with the
+// same `webhook-id`. That is the record's header `id`, or else a hash of the record and its offset.
+//
+// A 2xx response acknowledges the record. 400, 413, 415 and 422 reject it permanently (see
+// ConnectorOptions::dead_letter_topic). Everything else is retried, not before the response's
+// Retry-After, up to an hour. Redirects are not followed.
+[[nodiscard]] std::unique_ptr<SinkTask> WebhookSink(WebhookSinkOptions options);
+
+}  // namespace eventlog::inline v1

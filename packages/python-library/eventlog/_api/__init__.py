@@ -1,0 +1,1 @@
+"""The public classes that combine the other packages."""

@@ -1,0 +1,281 @@
+"""Job queues: each job is delivered to one worker."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from typing import Any, Literal, ParamSpec, TypeVar, overload
+
+from eventlog import _core
+from eventlog._base.arguments import Bytes, Headers, check_choice, check_name, check_number
+from eventlog._base.errors import Closed
+from eventlog._base.event_loop import shared_loop
+from eventlog._base.per_process import PerProcess
+from eventlog._base.reader import Reader
+from eventlog._base.time import Duration, to_backoff, to_delay, to_seconds, to_timeout
+from eventlog._base.waiting import in_thread, monotonic, wait, wait_async
+from eventlog._jobs.job import Job, acknowledge, claim_of, is_key_id
+from eventlog._jobs.job_ref import UNFINISHED, JobCounts, JobRef, stored_id_of
+from eventlog._jobs.queue_state import QueueState
+from eventlog._jobs.registry import Definition
+from eventlog._jobs.schedule import parse_schedule
+from eventlog._jobs.task import Task, call_of
+from eventlog._topics.topic import record_at
+from eventlog._worker.attempt import Handling, Hook
+from eventlog._worker.run import Capacity, Run
+
+_P = ParamSpec("_P")
+_R = TypeVar("_R")
+
+
+class Queue(Reader):
+    """A job queue, returned by `Log.queue`. Each job goes to one worker. Any number of threads may iterate over it.
+
+    A job is done when the loop requests the next one, unless `retry` or `reject` was called. After an exception or a
+    `break`, the job is retried once the application drops it. A job that was being delivered during a Ctrl-C is also
+    retried, and that delivery counts as a try. The queue joins its group when it first requests a job.
+    """
+
+    def __init__(self, state: QueueState, timeout: float) -> None:
+        self._state = state
+        self._topic = state.topic
+        self._outcomes = state.outcomes
+        self._timeout = timeout
+        self._membership = PerProcess(state.new_membership)  # for loops and `take`
+
+    def __repr__(self) -> str:
+        return f"<Queue {self.name}>"
+
+    @property
+    def name(self) -> str:
+        """The name of the queue's topic."""
+        return self._topic.name
+
+    def put(
+        self, value: Bytes, *, key: Bytes | None = None, headers: Headers | None = None, delay: Duration = 0
+    ) -> int:
+        """Stores a job, and returns its offset once it is durable. It is not delivered before `delay` has passed."""
+        return self._topic.append(value, key=key, headers=headers, timestamp=self._state.due(to_delay(delay)))
+
+    def send(
+        self, value: Bytes, *, key: Bytes | None = None, headers: Headers | None = None, delay: Duration = 0
+    ) -> Awaitable[int]:
+        """`put` for asyncio."""
+        return self._topic.send(value, key=key, headers=headers, timestamp=self._state.due(to_delay(delay)))
+
+    @overload
+    def task(self, function: Callable[_P, _R], /) -> Task[_P, _R]: ...
+    @overload
+    def task(
+        self,
+        /,
+        *,
+        name: str | None = None,
+        tries: int | None = None,
+        backoff: Duration | None = None,
+        time_limit: Duration | None = None,
+        cron: str | None = None,
+        every: Duration | None = None,
+        zone: str | None = None,
+        missed: str | None = None,
+    ) -> Callable[[Callable[_P, _R]], Task[_P, _R]]: ...
+    def task(
+        self,
+        function: Callable[_P, _R] | None = None,
+        /,
+        *,
+        name: str | None = None,
+        tries: int | None = None,
+        backoff: Duration | None = None,
+        time_limit: Duration | None = None,
+        cron: str | None = None,
+        every: Duration | None = None,
+        zone: str | None = None,
+        missed: str | None = None,
+    ) -> Task[_P, _R] | Callable[[Callable[_P, _R]], Task[_P, _R]]:
+        """Registers a function as a task of this queue: `@mails.task` or `@mails.task(tries=5)`.
+
+        name: how a stored job refers to the function; its own name by default. Pass the old name after renaming it. A
+        name that another function has in this queue raises `ValueError`. tries: at most the queue's. backoff: at least
+        the queue's. time_limit: a try that takes longer fails with `TimeLimitExceeded`. cron or every: the workers
+        enqueue the task on this schedule, in the time zone `zone`; `missed` selects what happens after downtime.
+        """
+        if tries is not None:
+            check_number(tries, "tries", 1, 1_000_000)
+        pause = None if backoff is None else to_backoff(backoff)
+        limit = None if time_limit is None else to_seconds(time_limit, "time_limit")
+        if limit == 0:
+            raise ValueError("time_limit must be more than 0")
+        schedule = parse_schedule(cron=cron, every=every, zone=zone, missed=missed)
+
+        def add(function: Callable[_P, _R]) -> Task[_P, _R]:
+            if not callable(function):
+                raise TypeError(f"a task must be a function, not {type(function).__name__}; to set its name, use name=")
+            its_name = check_name(function.__name__ if name is None else name, "task")
+            task = Task(self._state, function, its_name)
+            if schedule is not None:
+                call_of(task, (), {})  # a tick passes no arguments
+            self._state.add_task(Definition(its_name, function, _is_async(function), tries, pause, limit, schedule))
+            return task
+
+        return add if function is None else add(function)
+
+    def run(
+        self,
+        function: Callable[[Job], object] | None = None,
+        *,
+        threads: int = 1,
+        processes: int | None = None,
+        concurrency: int | None = None,
+        max_jobs: int | None = None,
+        around: Hook | None = None,
+    ) -> None:
+        """`Log.run` for this queue. With `function`, calls it with each job instead of running tasks.
+
+        If tasks were declared on this object, it runs only those, and not the tasks of other objects of the queue.
+        """
+        if function is not None and not callable(function):
+            raise TypeError(f"run takes a function, not {type(function).__name__}; for a thread count, use threads=")
+        handler = None if function is None else Definition("", function, _is_async(function))
+        capacity = Capacity(threads, processes, concurrency, max_jobs)
+        handling = Handling(handler, around, shared_loop, only_own_tasks=bool(self._state.own_tasks))
+        Run([self._state], handling, capacity, self._timeout).run()
+
+    def take(self, timeout: Duration | None = 0) -> Job | None:
+        """Returns the next job, or None after `timeout`. With None it waits indefinitely. Raises `Closed`.
+
+        The caller acknowledges the job with `done`, `retry` or `reject`, and may hold several jobs at a time.
+        """
+        deadline = monotonic() + to_timeout(timeout)
+        while isinstance(found := self._take(deadline), tuple):
+            wait([found[1]], deadline)
+        return found
+
+    def job(self, id: str) -> JobRef[Any]:
+        """Returns the job with this ID. Raises `Error` ("UNKNOWN_JOB") if the queue has no such job any more."""
+        if not isinstance(id, str):
+            raise TypeError(f"a job ID must be a str, not {type(id).__name__}")
+        ref: JobRef[Any] = JobRef(self._outcomes, id.encode(errors="backslashreplace").decode())
+        _ = ref.state  # raises for an unknown job
+        return ref
+
+    def jobs(
+        self,
+        state: Literal["delayed", "waiting", "running"] | None = None,
+        *,
+        limit: int = 100,
+        after: JobRef[Any] | str | None = None,
+    ) -> list[JobRef[Any]]:
+        """Returns unfinished jobs, oldest first. For the next page, pass the last job or its ID as `after`."""
+        check_choice(state, "state", *UNFINISHED, None)
+        check_number(limit, "limit", 1)
+        last = after if after is None or isinstance(after, JobRef) else self.job(after)
+        found = self._outcomes.jobs.list(state, limit, "" if last is None else stored_id_of(last))
+        records = (record_at(self._topic, job.partition, job.offset) for job in found)
+        return [
+            JobRef(self._outcomes, record.key if is_key_id(record.key) else job.id, record)
+            for job, record in zip(found, records, strict=True)
+            if record is not None  # unless retention has just deleted it
+        ]
+
+    def counts(self) -> JobCounts:
+        """Counts the unfinished jobs. The cost grows with their number."""
+        return JobCounts(*self._outcomes.jobs.count())
+
+    def purge(self) -> int:
+        """Cancels all delayed and waiting jobs, and returns their number. Workers may be running."""
+        return self._outcomes.jobs.purge()
+
+    def redrive(self) -> int:
+        """Moves the current dead letters back to the queue, and returns their number. Each keeps its ID.
+
+        Their tries start again. A job that fails again during the call stays a dead letter. Raises `Error`
+        ("GROUP_ACTIVE") while another redrive is running.
+        """
+        outcomes = self._outcomes
+        if f"{outcomes.group}.dead-letters" in outcomes.log.native.topics():
+            outcomes.open()  # only a group that records outcomes keeps its IDs
+        return _core.redrive(outcomes.log.native, outcomes.group, self._topic.name, False)
+
+    def __iter__(self) -> Iterator[Job]:
+        try:
+            while (job := self.take(self._timeout)) is not None:
+                yield job
+                acknowledge(job, job.done)
+        except Closed:
+            return
+
+    def __aiter__(self) -> AsyncIterator[Job]:
+        return _AsyncLoop(self._take, self._timeout)
+
+    def fileno(self) -> int:
+        """Returns a descriptor for `select` and event loops, which is readable while a job is available."""
+        return self._open().fileno()
+
+    def close(self) -> None:
+        """Ends `run` and all loops over the queue. Workers can finish their current jobs, and `put` keeps working."""
+        self._state.close()
+        if (membership := self._membership.peek()) is not None:
+            membership.close()
+
+    def _open(self) -> _core.Queue:
+        membership = self._membership.get()
+        if self._state.is_closed:
+            membership.close()
+        return membership.open()
+
+    def _take(self, deadline: float) -> Job | tuple[_core.Queue, int] | None:
+        """Returns the next job. If it must wait, returns the native queue and the descriptor that it owns."""
+        native = self._open()
+        if hold := native.take():
+            return Job(hold, self._outcomes)
+        return None if monotonic() >= deadline else (native, native.fileno())
+
+
+def state_of(queue: Queue) -> QueueState:
+    return queue._state  # noqa: SLF001
+
+
+def timeout_of(queue: Queue) -> float:
+    return queue._timeout  # noqa: SLF001
+
+
+def _is_async(function: Callable[..., object]) -> bool:
+    import inspect
+
+    return inspect.iscoroutinefunction(function)
+
+
+class _AsyncLoop(AsyncIterator[Job]):
+    """Not a generator, because a generator left by `break` would hold its job until the event loop collects it."""
+
+    def __init__(self, take: Callable[[float], Job | tuple[_core.Queue, int] | None], timeout: float) -> None:
+        self._take_blocking = take
+        self._timeout = timeout
+        self._job: Job | None = None
+
+    async def __anext__(self) -> Job:
+        job, self._job = self._job, None
+        if job is not None:
+            await in_thread(acknowledge, job, job.done)
+        deadline = monotonic() + self._timeout
+        try:
+            while isinstance(found := await self._take(deadline), tuple):
+                await wait_async(found[1], deadline)
+        except Closed:
+            raise StopAsyncIteration from None
+        if found is None:
+            raise StopAsyncIteration
+        self._job = found
+        return found
+
+    async def _take(self, deadline: float) -> Job | tuple[_core.Queue, int] | None:
+        import asyncio
+
+        results: list[Job | tuple[_core.Queue, int] | None] = []
+        try:
+            await in_thread(lambda: results.append(self._take_blocking(deadline)))
+        except asyncio.CancelledError:
+            if results and isinstance(job := results[0], Job):
+                await in_thread(acknowledge, job, claim_of(job).give_back)
+            raise
+        return results.pop()

@@ -1,0 +1,1 @@
+"""Errors, argument validation, times and waits. Nothing here uses a log."""

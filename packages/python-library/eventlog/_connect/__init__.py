@@ -1,0 +1,1 @@
+"""The outbox and the inbox, on the application's own database driver."""

@@ -1,0 +1,82 @@
+"""Copies the rows of an outbox table to the log, atomically with its position."""
+
+from eventlog import _core
+from eventlog._base.errors import Error, logger
+from eventlog._connect.dead_letters import Event, dead_letter_topic, to_dead_letter
+from eventlog._connect.table import Batch, Table, TableReader, stored_position, to_position
+from eventlog._topics.log_state import LogState
+
+_PART_BYTES = 4 << 20  # a larger dead letter could exceed the limit for a write
+
+
+class Relay:
+    _member: _core.Member
+
+    def __init__(self, log: LogState, name: str, table: Table) -> None:
+        self._log = log
+        self._name = name
+        self._table = table
+        self._reader: TableReader | None = None
+        self._topics: dict[str, _core.Topic] = {}
+
+    def open(self, member: _core.Member) -> None:
+        self._member = member
+        self._reader = self._table.open_reader(stored_position(self._log, self._name))
+
+    def move(self) -> bool:
+        assert self._reader is not None
+        if (batch := self._reader.read()) is None:
+            return False
+        self._store(batch)
+        self._reader.note_stored(batch.position)
+        return True
+
+    def wait(self, wake: int) -> None:
+        assert self._reader is not None
+        self._reader.wait(wake)
+
+    def close(self) -> None:
+        self._topics.clear()  # one may have been deleted
+        reader, self._reader = self._reader, None
+        if reader is not None:
+            reader.close()
+
+    def _store(self, batch: Batch) -> None:
+        errors = dict(batch.errors)
+        appends = {}  # by the index of the row
+        for index, row in enumerate(batch.rows):
+            if row.value is not None and len(row.value) > _PART_BYTES:
+                errors[index] = f"the value has {len(row.value)} bytes, more than the limit for a record"
+                self._store_in_parts(row, row.value, errors[index])
+                continue
+            try:
+                appends[index] = (self._topic(row.topic), row.draft())
+            except (ValueError, Error) as error:
+                if isinstance(error, Error) and error.reason != "RESERVED_TOPIC":
+                    raise
+                errors[index] = str(error)
+            if index in errors:
+                appends[index] = self._dead_letter(row, errors[index])
+        while rejected := self._member.write(list(appends.values()), [to_position(batch.position)]):
+            if (index := list(appends)[rejected[0]]) in errors:
+                raise rejected[1]
+            errors[index] = str(rejected[1])
+            appends[index] = self._dead_letter(batch.rows[index], errors[index])
+        for index, why in errors.items():
+            row = batch.rows[index]
+            logger.error("row %d of %s, for topic %s, is a dead letter: %s", row.offset, self._name, row.topic, why)
+
+    def _store_in_parts(self, row: Event, value: bytes, why: str) -> None:
+        starts = range(0, len(value), _PART_BYTES)
+        for number, start in enumerate(starts, 1):
+            part = row._replace(value=value[start : start + _PART_BYTES])
+            if rejected := self._member.write([self._dead_letter(part, why, f"{number}/{len(starts)}")], []):
+                raise rejected[1]
+
+    def _dead_letter(self, row: Event, why: str, part: str | None = None) -> tuple[_core.Topic, _core.Draft]:
+        return self._topic(dead_letter_topic(self._name)), to_dead_letter(row, self._name, why, part).draft()
+
+    def _topic(self, name: str) -> _core.Topic:
+        if name not in self._topics:
+            self._topics[name] = self._log.native.topic(name, 0, [])
+        return self._topics[name]

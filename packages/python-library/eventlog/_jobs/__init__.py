@@ -1,0 +1,1 @@
+"""Jobs and tasks, as the log stores them."""

@@ -1,0 +1,243 @@
+"""The state, result and cancellation of one job."""
+
+from __future__ import annotations
+
+import math
+import time
+from datetime import datetime
+from functools import partial
+from typing import Any, Generic, Literal, NamedTuple, TypeAlias, TypeVar, cast
+
+from eventlog import _core
+from eventlog._base.errors import Error, NoResult
+from eventlog._base.time import Duration, from_millis, to_timeout
+from eventlog._base.waiting import in_thread, monotonic
+from eventlog._core import Record
+from eventlog._jobs.codec import decode_call, decode_value
+from eventlog._jobs.job import is_key_id, task_of
+from eventlog._jobs.outcomes import ENQUEUED_HEADER, TYPES_HEADER, UNSTORED_HEADER, Outcomes
+from eventlog._topics.consumer import Consumer
+from eventlog._topics.topic import record_at
+
+_R = TypeVar("_R", covariant=True)
+
+JobState: TypeAlias = Literal["delayed", "waiting", "running", "done", "dead", "cancelled", "finished"]
+"""A job is "finished" if it is never delivered again and has no stored outcome, as after a plain `put`."""
+
+UNFINISHED = ("delayed", "waiting", "running")
+
+_FIRST_POLL_SECONDS = 0.002
+_LAST_POLL_SECONDS = 0.25
+_RELAY_SECONDS = 5.0
+
+
+class JobCounts(NamedTuple):
+    """The number of unfinished jobs in each state. A job that waits for its retry is delayed."""
+
+    delayed: int
+    waiting: int
+    running: int
+
+
+class JobRef(Generic[_R]):
+    """A reference to a stored job, from `Task.options` or `Queue.job`. To pass it on, pass its `id`.
+
+    Each property reads the current state, and may block. Once retention has deleted the information, it raises `Error`
+    ("UNKNOWN_JOB").
+    """
+
+    def __init__(self, outcomes: Outcomes, id: str, record: Record | None = None) -> None:
+        self._outcomes = outcomes
+        self._id = id
+        self._record = record
+        self._stored_id = None if is_key_id(id) else id  # the log's own ID
+
+    def __repr__(self) -> str:
+        return f"<JobRef {self._id}>"
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, JobRef) and (self._id, self._outcomes.group) == (other._id, other._outcomes.group)
+
+    def __hash__(self) -> int:
+        return hash(self._id)
+
+    @property
+    def id(self) -> str:
+        return self._id
+
+    @property
+    def state(self) -> JobState:
+        if (pending := self._pending()) is not None:
+            return "waiting" if self._due_of(pending) is None else "delayed"
+        return cast(JobState, self._describe().state)
+
+    @property
+    def tries(self) -> int:
+        """The deliveries so far, including a running one. 0 if the job is "cancelled" or "finished"."""
+        return 0 if self._pending() is not None else self._describe().tries
+
+    @property
+    def due(self) -> datetime | None:
+        """When a delayed job can be delivered. None in all other states."""
+        if (pending := self._pending()) is not None:
+            return self._due_of(pending)
+        millis = self._describe().due_millis
+        return None if millis is None else from_millis(millis)
+
+    @property
+    def error(self) -> str | None:
+        """The reason why the job is dead. None in all other states."""
+        if self._pending() is not None:
+            return None
+        job = self._describe()
+        return job.outcome.decode(errors="replace") if job.state == "dead" else None
+
+    @property
+    def task(self) -> str | None:
+        """The name of the task, or None if the job is a plain value."""
+        return task_of(self._stored())
+
+    @property
+    def value(self) -> bytes:
+        """The value of the job's record."""
+        return self._stored().value
+
+    @property
+    def args(self) -> list[Any]:
+        """Raises `ValueError` if the job is not a task call."""
+        return decode_call(self.value)[0]
+
+    @property
+    def kwargs(self) -> dict[str, Any]:
+        """Raises `ValueError` if the job is not a task call."""
+        return decode_call(self.value)[1]
+
+    @property
+    def enqueued_at(self) -> datetime:
+        """For a job that was delayed without `Task.options`, this is the time when it first became due."""
+        record = self._stored()
+        millis = record.headers.get(ENQUEUED_HEADER)
+        return record.timestamp if millis is None else from_millis(int(millis))
+
+    @property
+    def finished_at(self) -> datetime | None:
+        """None unless the job is "done", "dead" or "cancelled"."""
+        if self._pending() is not None:
+            return None
+        job = self._describe()
+        return self._outcome(job).timestamp if job.state in ("done", "dead", "cancelled") else None
+
+    def result(self, timeout: Duration | None = None) -> _R:
+        """Waits until the job is finished, and returns the task's return value.
+
+        Raises `TimeoutError` after `timeout`, and `NoResult` if the job is dead or cancelled, or has stored no result.
+        """
+        deadline = monotonic() + to_timeout(timeout)
+        self._await_stored(deadline)
+        job = self._describe()
+        if job.state in UNFINISHED:
+            job = self._await_end(deadline)
+        if job.state != "done":
+            reason = job.outcome.decode(errors="replace")
+            text = {"dead": f"is dead: {reason}", "cancelled": "was cancelled"}
+            why = text.get(job.state, "has finished without storing its outcome, or the outcome has expired")
+            raise NoResult(f"job {self._id} {why}")
+        outcome = self._outcome(job)
+        if (cause := outcome.headers.get(UNSTORED_HEADER)) is not None:
+            raise NoResult(f"job {self._id} is done, but its result was not stored: {cause.decode(errors='replace')}")
+        return cast(_R, decode_value(outcome.value, outcome.headers.get(TYPES_HEADER)))
+
+    async def wait(self, timeout: Duration | None = None) -> _R:
+        """`result` for asyncio. It polls the job's state, so it occupies no thread while it waits."""
+        import asyncio
+
+        deadline, pause = monotonic() + to_timeout(timeout), _FIRST_POLL_SECONDS
+        while (left := deadline - monotonic()) > 0 and await in_thread(lambda: self.state) in UNFINISHED:
+            await asyncio.sleep(min(pause, left))
+            pause = min(1.5 * pause, _LAST_POLL_SECONDS)
+        return await in_thread(self.result, 0)
+
+    def cancel(self) -> bool:
+        """Cancels a delayed or waiting job. Returns False if it is running, or has finished in another way.
+
+        A job in an outbox must reach the log first. Raises `TimeoutError` if that takes more than 5 s.
+        """
+        self._await_stored(monotonic() + _RELAY_SECONDS)
+        self._outcomes.open()
+        return self._outcomes.jobs.cancel(self._stored_id or self._id)
+
+    def _pending(self) -> Record | None:
+        """Returns the job if it is still on its way to the log. Otherwise it has a stored ID afterwards."""
+        if self._is_stored():
+            return None
+        for find in self._outcomes.log.pending_jobs.copy():
+            if (record := find(self._outcomes.job_topic.name, self._id)) is not None:
+                return None if self._is_stored() else record
+        if not self._is_stored():  # an outbox forgets a job only after the log has it
+            raise Error(f"the queue has no job {self._id}", "UNKNOWN_JOB")
+        return None
+
+    def _is_stored(self) -> bool:
+        try:
+            if self._stored_id is None and (record := self._outcomes.job_topic.latest(self._id)) is not None:
+                self._stored_id = self._outcomes.jobs.id_at(record.partition, record.offset)
+        except Error as error:
+            if error.reason != "NO_KEY_INDEX":
+                raise
+        return self._stored_id is not None
+
+    def _due_of(self, pending: Record) -> datetime | None:
+        return pending.timestamp if pending.timestamp > from_millis(self._outcomes.log.native.now_millis()) else None
+
+    def _await_stored(self, deadline: float) -> None:
+        pause = _FIRST_POLL_SECONDS
+        while self._pending() is not None:
+            if monotonic() >= deadline:
+                raise TimeoutError(f"job {self._id} has not reached the log: its transaction or the relay is pending")
+            time.sleep(pause)
+            pause = min(1.5 * pause, _LAST_POLL_SECONDS)
+
+    def _await_end(self, deadline: float) -> _core.JobDescription:
+        log, topics = self._outcomes.log, [self._outcomes.open().name]
+        read = partial(_core.Consumer.read, log.native, topics, _core.Place.end(), None, False)
+        with Consumer(log, None, read, math.inf) as outcomes:
+            while (job := self._describe()).state in UNFINISHED:
+                if monotonic() >= deadline:
+                    raise TimeoutError(f"job {self._id} is still {job.state}")
+                check = min(deadline, monotonic() + 1)  # a job may finish without an outcome
+                while (left := check - monotonic()) > 0:
+                    if any(outcome.key == job.id for outcome in outcomes.poll(left)):
+                        break
+        return job
+
+    def _describe(self) -> _core.JobDescription:
+        self._is_stored()
+        try:
+            return self._outcomes.jobs.describe(self._stored_id or self._id)
+        except ValueError as error:
+            raise Error(str(error), "UNKNOWN_JOB") from None
+
+    def _stored(self) -> Record:
+        if self._record is None:
+            if (pending := self._pending()) is not None:
+                return pending
+            job = self._describe()
+            record = record_at(self._outcomes.job_topic, job.partition, job.offset)
+            if record is None or self._outcomes.jobs.id_at(record.partition, record.offset) != job.id:
+                raise self._deleted("record")
+            self._record = record
+        return self._record
+
+    def _outcome(self, job: _core.JobDescription) -> Record:
+        topic = self._outcomes.find()
+        if topic is None or (outcome := topic.latest(job.id)) is None:
+            raise self._deleted("outcome")
+        return outcome
+
+    def _deleted(self, what: str) -> Error:
+        return Error(f"the {what} of job {self._id} has been deleted", "UNKNOWN_JOB")
+
+
+def stored_id_of(job: JobRef[Any]) -> str:
+    """Returns the log's own ID of the job."""
+    return job._describe().id if is_key_id(job.id) else job.id  # noqa: SLF001

@@ -1,0 +1,111 @@
+"""The outcomes of a queue's jobs: a compacted topic with one record for each finished job, keyed by the job's ID.
+
+The library writes the outcomes of dead and cancelled jobs, and this package writes those of done jobs.
+The topic does not exist until the application needs an outcome.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from typing import NamedTuple
+
+from eventlog import _core
+from eventlog._base.errors import Error, logger
+from eventlog._base.per_process import PerProcess
+from eventlog._jobs.codec import encode_value
+from eventlog._topics.retention import is_same_retention, settings_of
+from eventlog._topics.topic import Topic, alter_topic, log_of, native_of, open_topic
+
+# A header of a job, in Unix milliseconds. Only a job with this header stores its result.
+ENQUEUED_HEADER = "__job.enqueued"
+
+# Headers of the outcome "done".
+TYPES_HEADER = "types"  # see codec.py
+UNSTORED_HEADER = "unstored"  # why the result is missing
+
+
+class Result(NamedTuple):
+    """The encoded return value of a task."""
+
+    value: str
+    headers: dict[str, str]
+
+
+NO_RESULT = Result("null", {})
+
+
+def to_result(value: object) -> Result:
+    """A result that cannot be stored does not fail its job, because a retry would repeat the task's side effects."""
+    try:
+        text, types = encode_value(value)
+    except (TypeError, ValueError, RecursionError) as error:
+        return _unstored(error)
+    return Result(text, {} if types is None else {TYPES_HEADER: types})
+
+
+def _unstored(error: Exception) -> Result:
+    return Result("null", {UNSTORED_HEADER: str(error)})
+
+
+class Outcomes:
+    def __init__(self, topic: Topic, group: str) -> None:
+        self.log = log_of(topic)
+        self.job_topic = topic
+        self.group = group
+        self._jobs = PerProcess(lambda: _core.Jobs(native_of(topic), group))
+        self._topic: Topic | None = None
+
+    @property
+    def jobs(self) -> _core.Jobs:
+        return self._jobs.get()
+
+    def find(self) -> Topic | None:
+        """Returns the topic if it exists."""
+        name = _core.outcome_topic_of(self.group)
+        if self._topic is None and name in self.log.native.topics():
+            self._topic = open_topic(self.log, name)
+        return self._topic
+
+    def open(self) -> Topic:
+        """Returns the topic, and creates it if necessary, with the durability and retention of the jobs."""
+        if (topic := self._topic or self.find()) is not None:
+            return topic
+        name, jobs = _core.outcome_topic_of(self.group), settings_of(self.log, self.job_topic.name)
+        durability = {"durability": "process"} if jobs.has_process_durability else {}
+        try:
+            topic = open_topic(self.log, name, retention=jobs.retention, configs=_cleanup(jobs.retention) | durability)
+        except Error as error:
+            if error.reason != "CONFIG_MISMATCH":
+                raise
+            topic = open_topic(self.log, name)  # another process has just created it
+        self._topic = topic
+        return topic
+
+    def keep(self, seconds: float) -> None:
+        """Changes the retention of the topic, if it exists."""
+        topic = self.find()
+        if topic is not None and not is_same_retention(settings_of(self.log, topic.name).retention, seconds):
+            alter_topic(self.log, topic.name, retention=seconds, configs=_cleanup(seconds))
+
+    def append_for(self, id: str, tries: int, result: Result) -> tuple[_core.Topic, _core.Draft]:
+        """Returns the record that the write that accepts the job must append."""
+        headers = {_core.OUTCOME_STATE_HEADER: "done", _core.OUTCOME_TRIES_HEADER: str(tries), **result.headers}
+        return native_of(self.open()), _core.Draft(result.value, id, headers, None, None, None)
+
+    def accept(self, held: Callable[[], _core.Hold], result: Result) -> None:
+        """Accepts the job and stores its result, atomically. A hold in a traceback would keep it from being retried."""
+        id = self.jobs.id_of(held())
+        try:
+            _core.write(self.log.native, [self.append_for(id, held().tries(), result)], [], [], [held()])
+        except Error as error:
+            if error.reason != "RECORD_TOO_LARGE" or UNSTORED_HEADER in result.headers:
+                raise
+            self.accept(held, _unstored(error))
+        else:
+            if (reason := result.headers.get(UNSTORED_HEADER)) is not None:
+                logger.error("job %s is done, but its result cannot be stored: %s", id, reason)
+
+
+def _cleanup(retention: float) -> dict[str, str]:
+    return {"cleanup.policy": "compact" if retention == math.inf else "compact,delete"}

@@ -1,0 +1,131 @@
+"""Function calls as jobs: the task name is a header, and the arguments are JSON."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Awaitable, Callable, Mapping
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
+
+from eventlog._base.time import Duration, to_delay, to_due_time
+from eventlog._base.waiting import in_thread
+from eventlog._jobs.call import Call
+from eventlog._jobs.codec import encode_call
+from eventlog._jobs.job import TASK_HEADER
+from eventlog._jobs.job_ref import JobRef
+from eventlog._jobs.queue_state import QueueState
+from eventlog._jobs.tracked import TrackedJob
+
+if TYPE_CHECKING:
+    from collections.abc import Coroutine
+
+
+_P = ParamSpec("_P")
+_R = TypeVar("_R")
+_T = TypeVar("_T")
+
+
+class Task(Generic[_P, _R]):
+    """A function that can be called directly, or queued for a worker. Returned by `Queue.task`."""
+
+    def __init__(self, queue: QueueState, function: Callable[_P, _R], name: str) -> None:
+        import inspect  # slow to import, and only tasks need it
+
+        functools.update_wrapper(self, function, updated=())
+        self._queue = queue
+        self._function = function
+        self._name = name
+        self._when: float | datetime = 0
+        self._signature = inspect.signature(function)
+        self._valid_shape: tuple[object, ...] | None = None  # of the last call that fitted the signature
+
+    def __call__(self, *args: _P.args, **kwargs: _P.kwargs) -> _R:
+        return self._function(*args, **kwargs)
+
+    def put(self, /, *args: _P.args, **kwargs: _P.kwargs) -> int:
+        """Stores the call as a job, and returns its offset. Raises `TypeError` if the arguments do not fit.
+
+        Arguments can be JSON values, `UUID`, `datetime`, `date`, `timedelta`, `Decimal` and `bytes`. As in JSON, a
+        tuple becomes a list, and dict keys become `str`.
+        """
+        value, queue = self._encode(args, kwargs), self._queue
+        return queue.topic.append(value, headers={TASK_HEADER: self._name}, timestamp=queue.due(self._when))
+
+    def send(self, /, *args: _P.args, **kwargs: _P.kwargs) -> Awaitable[int]:
+        """`put` for asyncio."""
+        value, queue = self._encode(args, kwargs), self._queue
+        return queue.topic.send(value, headers={TASK_HEADER: self._name}, timestamp=queue.due(self._when))
+
+    def after(self, delay: Duration | datetime) -> Task[_P, _R]:
+        """Returns a copy of the task whose `put` delays the job: `remind.after(timedelta(days=1)).put("ann")`."""
+        delayed: Task[_P, _R] = object.__new__(Task)
+        delayed.__dict__.update(self.__dict__)
+        delayed.__dict__["_when"] = to_due_time(delay) if isinstance(delay, datetime) else to_delay(delay)
+        return delayed
+
+    @overload
+    def options(
+        self: Task[_P, Coroutine[Any, Any, _T]],
+        *,
+        at: datetime | None = None,
+        delay: Duration | None = None,
+        unique: str | None = None,
+    ) -> TrackedTask[_P, _T]: ...
+    @overload
+    def options(
+        self, *, at: datetime | None = None, delay: Duration | None = None, unique: str | None = None
+    ) -> TrackedTask[_P, _R]: ...
+    def options(
+        self, *, at: datetime | None = None, delay: Duration | None = None, unique: str | None = None
+    ) -> TrackedTask[_P, Any]:
+        """Returns a variant of the task whose `put` returns a `JobRef`, and whose jobs store their results.
+
+        at, delay: when the job becomes due. unique: while a job of this task with the same string is unfinished, `put`
+        returns that job instead of storing another one.
+        """
+        if at is not None and delay is not None:
+            raise ValueError("at cannot be combined with delay")
+        if unique is not None and not isinstance(unique, str):
+            raise TypeError(f"unique must be a str, not {type(unique).__name__}")
+        when = to_due_time(at) if at is not None else self._when if delay is None else to_delay(delay)
+        return TrackedTask(
+            lambda args, kwargs: self._to_call(args, kwargs)._replace(when=when, is_tracked=True, unique=unique)
+        )
+
+    def _to_call(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Call:
+        return Call(self._queue, self._name, self._encode(args, kwargs), self._when)
+
+    def _encode(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
+        try:
+            if (shape := (len(args), *kwargs)) != self._valid_shape:
+                self._signature.bind(*args, **kwargs)
+                self._valid_shape = shape
+            return encode_call(args, kwargs)
+        except TypeError as error:
+            raise TypeError(f"the task {self._name} cannot be stored: {error}") from None
+
+
+class TrackedTask(Generic[_P, _R]):
+    """A task with options, returned by `Task.options`."""
+
+    def __init__(self, to_call: Callable[[tuple[object, ...], Mapping[str, object]], Call]) -> None:
+        self._to_call = to_call
+
+    def put(self, /, *args: _P.args, **kwargs: _P.kwargs) -> JobRef[_R]:
+        """Stores the call as a job, as `Task.put` does, and returns a reference to it."""
+        return TrackedJob(self._to_call(args, kwargs)).put()
+
+    def send(self, /, *args: _P.args, **kwargs: _P.kwargs) -> Awaitable[JobRef[_R]]:
+        """`put` for asyncio. Jobs that are sent concurrently are stored in no fixed order."""
+        import asyncio
+
+        return asyncio.get_running_loop().create_task(in_thread(TrackedJob(self._to_call(args, kwargs)).put))
+
+
+def call_of(
+    task: Task[..., Any] | TrackedTask[..., Any], args: tuple[object, ...], kwargs: Mapping[str, object]
+) -> Call:
+    """Raises `TypeError` if the arguments do not fit."""
+    if not isinstance(task, Task | TrackedTask):
+        raise TypeError(f"put takes a task, as Queue.task returns it, not {type(task).__name__}")
+    return task._to_call(args, kwargs)  # noqa: SLF001

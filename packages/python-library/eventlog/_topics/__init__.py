@@ -1,0 +1,1 @@
+"""The open log, its topics and its consumers."""

@@ -1,0 +1,1 @@
+"""Runs jobs on threads, on an event loop and in child processes."""

@@ -1,0 +1,204 @@
+"""One try of a job: calls its function, and then accepts, retries or dead-letters it."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Awaitable, Callable
+from contextlib import AbstractAsyncContextManager, AbstractContextManager, nullcontext, suppress
+from contextvars import copy_context
+from functools import partial
+from types import AsyncGeneratorType, GeneratorType
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
+
+from eventlog._base.errors import Reject, logger
+from eventlog._base.time import MAX_BACKOFF
+from eventlog._jobs.codec import decode_call
+from eventlog._jobs.job import TASK_HEADER, Job, acknowledge, claim_of, name_of, running_job
+from eventlog._jobs.outcomes import ENQUEUED_HEADER, Result, to_result
+from eventlog._jobs.queue_state import QueueState
+from eventlog._jobs.registry import Definition
+from eventlog._worker.time_limit import TimeLimit
+
+if TYPE_CHECKING:
+    from asyncio import AbstractEventLoop
+
+
+Hook: TypeAlias = Callable[[Job], AbstractContextManager[Any] | AbstractAsyncContextManager[Any]]
+"""Returns a context manager that encloses one try of the job. An asynchronous one works only for `async def` tasks."""
+
+
+class Handling(NamedTuple):
+    """What a run does with each job."""
+
+    function: Definition | None  # receives the job; None: the job names a task
+    around: Hook | None
+    loop: Callable[[], AbstractEventLoop]
+    only_own_tasks: bool = False  # ignores the tasks of other `Queue` objects of the same queue
+
+
+class Failure(NamedTuple):
+    reason: str
+    error: BaseException | None = None  # for the traceback
+    is_final: bool = False
+
+    @staticmethod
+    def of(error: BaseException) -> Failure:
+        while isinstance(error, BaseExceptionGroup) and (rejects := error.subgroup(Reject)) is not None:
+            error = rejects.exceptions[0]  # from a TaskGroup
+        try:
+            text = str(error)
+        except Exception:
+            text = "<the exception cannot be printed>"
+        if isinstance(error, Reject):
+            return Failure(text, error.__cause__, is_final=True)
+        return Failure(f"{type(error).__name__}: {text}", error)
+
+
+Ending: TypeAlias = Failure | Result | None
+"""None: the job is done, and stores no result."""
+
+
+class Attempt:
+    def __init__(self, queue: QueueState, job: Job, handling: Handling) -> None:
+        headers = job.headers
+        self.queue = queue
+        self.job = job
+        self.limit: TimeLimit | None = None  # set if this process enforces `time_limit`
+        self._handling = handling
+        self._is_tracked = ENQUEUED_HEADER in headers
+        self._task_name = None if (name := headers.get(TASK_HEADER)) is None else name.decode(errors="replace")
+        self.name = name_of(job, self._task_name)
+        self._task = task = handling.function or (
+            None if self._task_name is None else queue.find_task(self._task_name, handling.only_own_tasks)
+        )
+        self._tries = (task and task.tries) or queue.retries.tries
+        self.is_async = task is not None and task.is_async
+        self.time_limit = None if task is None else task.time_limit
+
+    def run(self) -> Ending:
+        """Calls the function, and waits for the event loop if that is needed."""
+        return copy_context().run(self._run)  # so that the next job does not see the context variables of this one
+
+    def _run(self) -> Ending:
+        if self.is_async:
+            import asyncio
+            from concurrent.futures import CancelledError
+
+            try:
+                return asyncio.run_coroutine_threadsafe(self.run_async(), self._handling.loop()).result()
+            except CancelledError as error:
+                return Failure.of(error)
+        running_job.set(self.job)
+        pid, value = os.getpid(), None
+        try:
+            if self._handling.around is None:
+                value = self._call_within_limit()
+            else:
+                with _as_synchronous(self._handling.around(self.job)):
+                    value = self._call_within_limit()
+            ending: Ending = to_result(value) if self._is_tracked else None
+        except BaseException as error:
+            ending = Failure.of(error)
+        if os.getpid() != pid:
+            _exit_forked_child(ending)
+        return ending
+
+    async def run_async(self) -> Ending:
+        running_job.set(self.job)  # the asyncio task has its own context
+        value = None
+        try:
+            hook = nullcontext() if self._handling.around is None else self._handling.around(self.job)
+            if isinstance(hook, AbstractAsyncContextManager):
+                async with hook:
+                    value = await self._await(self._call())
+            else:
+                with hook:
+                    value = await self._await(self._call())
+            return to_result(value) if self._is_tracked else None
+        except BaseException as error:
+            return Failure.of(error)
+
+    def check_tries(self) -> Failure | None:
+        """Fails a job whose workers have died in all tries of its task. The library knows only the queue's limit."""
+        return Failure("delivery count limit reached", is_final=True) if self.job.tries > self._tries else None
+
+    def settle(self, ending: Ending) -> None:
+        job = self.job
+        if not isinstance(ending, Failure):
+            acknowledge(job, partial(claim_of(job).accept, ending))
+        elif ending.is_final:
+            logger.error("%s is rejected: %s", self.name, ending.reason, exc_info=ending.error)
+            acknowledge(job, partial(job.reject, ending.reason))
+        elif job.tries >= self._tries:
+            logger.error("%s has failed for the last time", self.name, exc_info=ending.error)
+            acknowledge(job, partial(job.reject, ending.reason))
+        else:
+            logger.warning("%s has failed, try %d", self.name, job.tries, exc_info=ending.error)
+            if self._task is None or self._task.backoff is None:
+                acknowledge(job, job.retry)
+            else:
+                backoff = min(self._task.backoff * 2 ** min(job.tries - 1, 32), MAX_BACKOFF)
+                acknowledge(job, partial(job.retry, backoff))
+
+    def _call(self) -> object:
+        if self._handling.function is not None:
+            return self._handling.function.function(self.job)
+        if self._task_name is None:
+            raise Reject("the job is not a task call: pass a function to Queue.run to process it")
+        if self._task is None:
+            raise LookupError(f"this process has no task {self._task_name!r}")
+        try:
+            args, kwargs = decode_call(self.job.value)
+        except ValueError as error:
+            raise Reject(str(error)) from None
+        return self._task.function(*args, **kwargs)
+
+    def _call_within_limit(self) -> object:
+        value = self._call() if self.limit is None else self.limit.call(self._call)
+        if value is None:
+            return None
+        if isinstance(value, GeneratorType | AsyncGeneratorType):  # it has not started yet
+            raise TypeError("a function with `yield` cannot process a job")
+        if not isinstance(value, Awaitable):
+            return value
+        import asyncio
+
+        value, error = asyncio.run_coroutine_threadsafe(self._catch(value), self._handling.loop()).result()
+        if error is not None:
+            raise error
+        return value
+
+    async def _await(self, value: Any) -> object:
+        return await (value if self.limit is None else self.limit.wait_for(value))
+
+    async def _catch(self, value: Awaitable[object]) -> tuple[object, BaseException | None]:
+        try:
+            return await self._await(value), None
+        except BaseException as error:  # a SystemExit would end the event loop
+            return None, error
+
+
+def _as_synchronous(hook: object) -> AbstractContextManager[Any]:
+    if not isinstance(hook, AbstractContextManager):
+        raise TypeError(f"for a task that is not `async def`, `around` must return a context manager, not {hook!r}")
+    return hook
+
+
+def _exit_forked_child(ending: Ending) -> None:
+    """Ends a process that a task has forked and that has left the task, so that it does not continue as a worker."""
+    status = 0
+    if isinstance(ending, Failure) and isinstance(ending.error, SystemExit):
+        code = ending.error.code or 0
+        status = code & 0xFF if isinstance(code, int) else 1
+    elif isinstance(ending, Failure):
+        logger.error("a process that a task has forked has failed", exc_info=ending.error)
+        status = 1
+    flush_streams()
+    os._exit(status)
+
+
+def flush_streams() -> None:
+    for stream in (sys.stdout, sys.stderr):
+        with suppress(AttributeError, OSError, ValueError):  # missing, broken or closed
+            stream.flush()

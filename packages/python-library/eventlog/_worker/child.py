@@ -1,0 +1,154 @@
+"""A child process that runs jobs for one thread of a worker, which holds them."""
+
+from __future__ import annotations
+
+import logging
+import math
+import os
+import signal
+import socket
+import threading
+import time
+import warnings
+from collections.abc import Sequence
+from contextlib import ExitStack, suppress
+from functools import partial
+
+from eventlog._base.errors import Error, TimeLimitExceeded, logger
+from eventlog._base.per_process import PerProcess
+from eventlog._base.waiting import monotonic, wait
+from eventlog._jobs.queue_state import QueueState
+from eventlog._worker.attempt import Attempt, Ending, Failure, Handling, flush_streams
+from eventlog._worker.channel import Channel
+from eventlog._worker.child_main import Acknowledgement, ChildError, Delivery, serve
+
+_EXIT_SECONDS = 5.0  # how long a child may take to exit
+_fork_lock = PerProcess(threading.Lock)  # keeps the child's end of a channel out of its siblings
+
+
+class Child:
+    """The process kills its group when the thread that started it ends, so use it on one thread, except for `kill`."""
+
+    def __init__(self, queues: Sequence[QueueState], handling: Handling, max_jobs: int | None) -> None:
+        self._queues = queues
+        self._handling = handling
+        self._max_jobs = max_jobs
+        self._jobs = 0
+        self._pid: int | None = None  # None unless it is running
+        self._channel: Channel | None = None
+        self._exit = ""  # how the last process has ended
+
+    def prepare(self) -> Channel:
+        """Starts a process unless one is running that may run another job."""
+        if self._channel is not None and self._jobs != self._max_jobs and not self._has_exited():
+            return self._channel
+        self.close()
+        with _fork_lock.get():
+            ours, theirs = map(Channel, socket.socketpair())
+            self._channel, self._jobs, parent = ours, 0, os.getpid()
+            try:
+                if (pid := _fork()) == 0:
+                    ours.close()
+                    serve(theirs, parent, self._queues, self._handling)
+            finally:
+                theirs.close()
+        self._pid = pid
+        return ours
+
+    def run(self, attempt: Attempt) -> Ending:
+        channel = self.prepare()  # a process that has died while it was idle costs no try
+        self._jobs += 1
+        await_data = partial(self._await_data, channel, monotonic() + (attempt.time_limit or math.inf))
+        try:
+            channel.send(Delivery.of(self._queues.index(attempt.queue), attempt.job))
+            while isinstance(message := channel.receive(await_data), Acknowledgement):
+                channel.send(_acknowledge(attempt, message))
+        except TimeLimitExceeded:
+            self._end()
+            return Failure.of(TimeLimitExceeded(f"the process was killed after {attempt.time_limit:g} s"))
+        except EOFError:
+            self._end()
+            return Failure.of(ChildError(f"the process that ran the job {self._exit}"))
+        ending: Ending = message
+        return ending
+
+    def kill(self) -> None:
+        """Kills the process and the processes that its job has started."""
+        if (pid := self._pid) is not None:
+            _kill_group(pid)
+            with suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)  # it may not have created its group yet
+
+    def close(self) -> None:
+        """Lets an idle process exit."""
+        if self._channel is None:
+            return
+        with suppress(EOFError):
+            self._channel.send(None)
+        deadline = monotonic() + _EXIT_SECONDS
+        while not self._has_exited() and monotonic() < deadline:
+            time.sleep(0.001)
+        self._end()
+
+    def _await_data(self, channel: Channel, deadline: float) -> None:
+        while not wait([channel.fileno()], deadline):
+            pid = self._pid
+            if pid is None or self._has_exited():  # a process that it has forked may keep the channel open
+                if pid is not None:
+                    _kill_group(pid)
+                raise EOFError
+            if monotonic() >= deadline:
+                raise TimeLimitExceeded
+
+    def _end(self) -> None:
+        self.kill()
+        self._has_exited(options=0)
+        channel, self._channel = self._channel, None
+        if channel is not None:
+            channel.close()
+
+    def _has_exited(self, options: int = os.WNOHANG) -> bool:
+        if self._pid is None:
+            return True
+        try:
+            pid, status = os.waitpid(self._pid, options)
+        except ChildProcessError:  # the application has reaped it, or ignores SIGCHLD
+            self._exit = "has exited"
+        else:
+            if pid == 0:
+                return False
+            code = os.waitstatus_to_exitcode(status)
+            self._exit = f"has exited with status {code}"
+            if code < 0:
+                self._exit = f"was ended by signal {-code} ({signal.strsignal(-code)})"
+        self._pid = None
+        return True
+
+
+def _acknowledge(attempt: Attempt, call: Acknowledgement) -> Exception | None:
+    try:
+        getattr(attempt.job, call.method)(*call.args)
+    except (Error, ValueError) as error:
+        return error
+    return None
+
+
+def _kill_group(leader: int) -> None:
+    with suppress(ProcessLookupError, PermissionError):
+        os.killpg(leader, signal.SIGKILL)
+
+
+def _fork() -> int:
+    """Forks while no other thread of the worker is logging, which would leave a stream locked in the child."""
+    handlers = {*logger.handlers, *logging.root.handlers, logging.lastResort}
+    with ExitStack() as locks, warnings.catch_warnings():
+        # The worker's other threads run no task code, and the library's threads are prepared for a fork.
+        warnings.filterwarnings("ignore", ".*multi-threaded.*fork", DeprecationWarning)
+        for handler in handlers:
+            if handler is not None:
+                handler.acquire()
+                locks.callback(handler.release)
+        flush_streams()  # the child would write buffered output again
+        if (pid := os.fork()) == 0:
+            locks.pop_all()  # `logging` has reset these locks
+    return pid

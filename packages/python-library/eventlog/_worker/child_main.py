@@ -1,0 +1,128 @@
+"""The program of a worker's child process: it runs the jobs that its parent holds.
+
+The parent sends a `Delivery`, or None to end the child. The child sends any number of `Acknowledgement`s, each answered
+by an exception or None, and then the job's `Ending`.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+import threading
+import traceback
+from collections.abc import Sequence
+from contextlib import suppress
+from typing import NamedTuple, NoReturn
+
+from eventlog import _core
+from eventlog._base.errors import Error, forked
+from eventlog._base.time import Duration, from_millis, to_millis, to_seconds
+from eventlog._jobs.job import Job
+from eventlog._jobs.queue_state import QueueState
+from eventlog._topics.session import close_all
+from eventlog._worker.attempt import Attempt, Failure, Handling, flush_streams
+from eventlog._worker.channel import Channel
+from eventlog._worker.shutdown import Handler
+
+
+class Delivery(NamedTuple):
+    queue: int  # an index into the queues of the run
+    id: str
+    tries: int
+    partition: int
+    offset: int
+    millis: int
+    key: str | None
+    value: bytes | None
+    headers: dict[str, bytes]
+
+    @staticmethod
+    def of(queue: int, job: Job) -> Delivery:
+        key, value = job.key if job.has_key else None, None if job.is_delete else job.value
+        millis = to_millis(job.timestamp)
+        return Delivery(queue, job.id, job.tries, job.partition, job.offset, millis, key, value, job.headers)
+
+
+class Acknowledgement(NamedTuple):
+    """A call of a method of `Job`."""
+
+    method: str
+    args: tuple[object, ...]
+
+
+class ChildError(Exception):
+    """Describes a failure in a child process. An exception itself may not survive pickling."""
+
+
+class _RemoteJob(Job):
+    def __init__(self, topic: str, delivery: Delivery, channel: Channel) -> None:
+        value = _core.DELETE if delivery.value is None and delivery.key is not None else delivery.value or b""
+        draft = _core.Draft(value, delivery.key, delivery.headers, from_millis(delivery.millis), None, None)
+        _core.Record.__init__(self, _core.make_record(topic, delivery.partition, delivery.offset, draft))
+        self._id = delivery.id
+        self._tries = delivery.tries
+        self._pid = os.getpid()
+        self._channel: Channel | None = channel  # None after the try
+        self._lock = threading.Lock()
+
+    @property
+    def id(self) -> str:
+        return self._id
+
+    def done(self) -> None:
+        self._ask("done")
+
+    def retry(self, after: Duration = 0) -> None:
+        self._ask("retry", to_seconds(after, "after"))
+
+    def reject(self, reason: str) -> None:
+        self._ask("reject", str(reason))
+
+    @property
+    def _claim(self) -> NoReturn:  # type: ignore[override]
+        raise Error("with processes=, the parent holds the job, so a write in the child cannot finish it", "NOT_HELD")
+
+    def _ask(self, method: str, *args: object) -> None:
+        if os.getpid() != self._pid:
+            raise forked()
+        with self._lock:
+            if self._channel is None:
+                raise Error("the job has already been acknowledged", "NOT_HELD")
+            self._channel.send(Acknowledgement(method, args))
+            if (error := self._channel.receive()) is not None:
+                raise error
+
+    def end(self) -> None:
+        with self._lock:
+            self._channel = None
+
+
+def serve(channel: Channel, parent: int, queues: Sequence[QueueState], handling: Handling) -> NoReturn:
+    status = 1
+    try:
+        os.setpgid(0, 0)  # Ctrl-C then reaches only the parent, which can kill this process with its descendants
+        _core.die_with_parent()  # otherwise the job would continue here while another worker retries it
+        # A supervisor may send SIGTERM to all processes of the service, and the job must still finish.
+        signal.signal(signal.SIGTERM, Handler(None, signal.getsignal(signal.SIGTERM) or signal.SIG_DFL))
+        signal.set_wakeup_fd(-1)
+        with suppress(EOFError):
+            while os.getppid() == parent and (delivery := channel.receive()) is not None:
+                _run(channel, queues[delivery.queue], delivery, handling)
+        close_all()
+        status = 0
+    except BaseException:
+        traceback.print_exc()
+    finally:
+        flush_streams()
+        os._exit(status)
+
+
+def _run(channel: Channel, queue: QueueState, delivery: Delivery, handling: Handling) -> None:
+    job = _RemoteJob(queue.name, delivery, channel)
+    ending = Attempt(queue, job, handling).run()
+    job.end()
+    if isinstance(ending, Failure) and ending.error is not None:
+        text = "".join(traceback.format_exception(ending.error)).rstrip()
+        ending = ending._replace(error=ChildError(f"in process {os.getpid()}:\n{text}"))
+    flush_streams()
+    channel.send(ending)

@@ -1,0 +1,126 @@
+"""Scheduled tasks. Every worker attempts every tick, and a conditional write lets exactly one of them enqueue it.
+
+The compacted topic `<queue>.schedules` stores each task's progress under the task's name. One atomic write appends the
+jobs and the new progress, with the version of the progress that it has read. All times are milliseconds since 1970.
+"""
+
+import json
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from eventlog import _core
+from eventlog._base.errors import Conflict, Error, logger
+from eventlog._base.time import from_millis
+from eventlog._jobs.schedule import Schedule
+from eventlog._topics.log_state import LogState
+from eventlog._topics.topic import NEW, Topic, log_of, native_of, open_topic
+
+TICK_HEADER = "tick"
+
+_REREAD_MILLIS = 60_000  # a progress that an operator has deleted is noticed after this time
+_MAX_WAIT_MILLIS = 1000  # workers wait on the monotonic clock, which does not follow steps of the wall clock
+_MAX_TICKS_PER_WRITE = 1000
+_MAX_BYTES_PER_WRITE = 4 << 20
+
+
+class ScheduledTask(NamedTuple):
+    """A schedule, and the job that each of its ticks appends to `topic`. `name` is unique within the topic."""
+
+    topic: Topic
+    name: str
+    schedule: Schedule
+    value: str | bytes
+    headers: Mapping[str, str]
+
+
+class _Progress(NamedTuple):
+    """The stored state of a scheduled task, as a JSON object."""
+
+    schedule: str  # the text of the writer's schedule
+    handled: int  # no tick up to this time is enqueued again; it never decreases
+    upcoming: int  # the first tick of that schedule after `handled`
+
+
+class _TaskTicker:
+    def __init__(self, task: ScheduledTask, started: int) -> None:
+        self._log = log = log_of(task.topic)
+        self._task = task
+        self._started = started
+        self._progress = open_topic(log, f"{task.topic.name}.schedules", configs={"cleanup.policy": "compact"})
+        self._limit = min(_MAX_TICKS_PER_WRITE, max(1, _MAX_BYTES_PER_WRITE // (len(task.value) + 1)))
+        self._idle = range(0)  # the times at which there is nothing to do
+        self._has_warned = False
+
+    def tick(self, now: int) -> int:
+        """Enqueues the ticks up to `now`, and returns when it must be called again."""
+        while now not in self._idle:
+            try:
+                upcoming = self._advance(now)
+            except Conflict:
+                continue  # another worker was faster
+            self._idle = range(now, min(upcoming, now + _REREAD_MILLIS))
+        return self._idle.stop
+
+    def _advance(self, now: int) -> int:
+        """Enqueues one batch of ticks, and returns the first tick after it."""
+        task, schedule = self._task, self._task.schedule
+        stored, version = self._read()
+        if stored is None:
+            handled = now
+        elif stored.schedule == schedule.text:
+            handled = stored.handled
+        else:
+            # A changed schedule applies from this worker's start, or from the first tick that the old one has missed.
+            handled = max(stored.handled, min(self._started, stored.upcoming - 1))
+        self._warn_if_ahead(handled, now)
+        ticks, handled = schedule.due(handled, now, self._limit)
+        progress = _Progress(schedule.text, handled, schedule.after(handled))
+        if progress != stored:
+            text = json.dumps(progress._asdict())
+            appends = [(native_of(self._progress), _core.Draft(text, task.name, None, None, None, version))]
+            for tick in ticks:
+                headers = {**task.headers, TICK_HEADER: from_millis(tick).isoformat()}
+                appends.append((native_of(task.topic), _core.Draft(task.value, None, headers, None, None, None)))
+            _core.write(self._log.native, appends, [], [], [])
+        return progress.upcoming
+
+    def _read(self) -> tuple[_Progress | None, int]:
+        if (record := self._progress.latest(self._task.name)) is None:
+            return None, NEW
+        try:
+            fields = json.loads(record.value)
+            return _Progress(fields["schedule"], int(fields["handled"]), int(fields["upcoming"])), record.offset
+        except (ValueError, TypeError, KeyError, OverflowError):
+            message = f"cannot decode the progress of the schedule of {self._task.name}: {self._how_to_restart()}"
+            raise Error(message, "CORRUPT_DATA") from None
+
+    def _warn_if_ahead(self, handled: int, now: int) -> None:
+        is_ahead = handled > now + _REREAD_MILLIS
+        if is_ahead and not self._has_warned:
+            message = "the clock has moved back, so the schedule of %s is paused until %s; if that time was wrong, %s"
+            logger.warning(message, self._task.name, from_millis(handled), self._how_to_restart())
+        self._has_warned = is_ahead
+
+    def _how_to_restart(self) -> str:
+        return f"delete the key {self._task.name!r} from the topic {self._progress.name} to restart the schedule"
+
+
+class Ticker:
+    """Enqueues the ticks of scheduled tasks during one run of a worker. Not thread-safe."""
+
+    def __init__(self, log: LogState, entries: Sequence[ScheduledTask]) -> None:
+        self._log = log
+        started = self._now()
+        self._tasks = [_TaskTicker(entry, started) for entry in entries]
+
+    def tick(self) -> float:
+        """Enqueues the ticks that are due by the log's clock. Returns the seconds until it must be called again.
+
+        Blocks. After an `Error` it can be called again: no tick is lost or repeated, even if the outcome was unknown.
+        """
+        now = self._now()
+        wake = min((task.tick(now) for task in self._tasks), default=now + _MAX_WAIT_MILLIS)
+        return min(max(wake - self._now(), 0), _MAX_WAIT_MILLIS) / 1000
+
+    def _now(self) -> int:
+        return self._log.native.now_millis()

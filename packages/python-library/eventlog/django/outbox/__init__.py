@@ -1,0 +1,1 @@
+"""The Django application whose migration creates the outbox table."""

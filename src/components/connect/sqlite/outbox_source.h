@@ -1,0 +1,40 @@
+// The source that relays the rows of an SQLite outbox.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "connect/sqlite/commit_watch.h"
+#include "connect/sqlite/outbox_reader.h"
+#include "eventlog/sqlite_outbox.h"
+
+namespace eventlog::inline v1::sqlite {
+
+class OutboxSource final : public SourceTask {
+ public:
+  // A poll returns little more than `max_bytes`.
+  OutboxSource(SqliteOutboxOptions options, int64_t max_bytes, internal::EventFd wake);
+
+  absl::Status Start(std::string_view position) override;
+  void Stop() override;
+  absl::Status Poll(absl::Duration timeout, SourceRecords* out) override;
+  void Wakeup() override { commits_.Wakeup(); }
+
+ private:
+  absl::Status OpenReader();
+  absl::Status DeleteRelayedIfDue();
+
+  const SqliteOutboxOptions options_;
+  const int64_t max_bytes_;
+  CommitWatch commits_;
+  std::optional<OutboxReader> reader_;
+  Database cleaner_;  // for delete_relayed
+  OutboxPosition position_;
+  std::string warning_;
+  int64_t cleaned_id_ = 0;  // the rows before this one are deleted
+  absl::Duration next_cleanup_ = -absl::InfiniteDuration();
+};
+
+}  // namespace eventlog::inline v1::sqlite

@@ -1,0 +1,82 @@
+"""Temporary SQLite and PostgreSQL databases."""
+
+import os
+import shutil
+import sqlite3
+import subprocess
+import tempfile
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from itertools import count
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+_numbers = count()
+
+
+class Database:
+    """`url` is a file name or a libpq URL."""
+
+    def __init__(self, url: str) -> None:
+        self.url = url
+        self.is_sqlite = not url.startswith("postgresql:")
+        self.sqlalchemy_url = f"sqlite:///{url}" if self.is_sqlite else url.replace(":", "+psycopg:", 1)
+        self.source = f"sqlite:{url}" if self.is_sqlite else url
+
+    def __call__(self) -> Any:
+        if self.is_sqlite:
+            return sqlite3.connect(self.url, timeout=60)
+        import psycopg
+
+        return psycopg.connect(self.url)
+
+    @contextmanager
+    def transaction(self) -> Iterator[Any]:
+        with closing(self()) as connection:
+            yield connection
+            connection.commit()
+
+    def sql(self, statement: str) -> list[Any]:
+        with self.transaction() as connection:
+            cursor = connection.execute(statement)
+            return list(cursor.fetchall()) if cursor.description else []
+
+
+def new_sqlite(path: Path) -> Database:
+    database = Database(str(path))
+    database.sql("PRAGMA journal_mode=WAL")
+    return database
+
+
+def new_postgres(server: str) -> Database:
+    import psycopg
+
+    name = f"shop{next(_numbers)}"
+    with psycopg.connect(f"postgresql:///postgres?{server}", autocommit=True) as connection:
+        connection.execute(f"CREATE DATABASE {name}".encode())
+    return Database(f"postgresql:///{name}?{server}")
+
+
+@contextmanager
+def postgres_server() -> Iterator[str]:
+    """Yields the query of a URL. The server has only a socket file."""
+    pytest.importorskip("psycopg", exc_type=ImportError)
+    if not (found := sorted(Path("/usr/lib/postgresql").glob("*/bin/postgres"))):
+        pytest.skip("needs PostgreSQL")
+    user = "postgres" if os.getuid() == 0 else None  # it does not run as root
+    with tempfile.TemporaryDirectory() as folder:
+        if user is not None:
+            shutil.chown(folder, user)
+
+        def run(program: str, *arguments: str) -> None:
+            command = [str(found[-1].with_name(program)), "-D", f"{folder}/data", *arguments]
+            subprocess.run(command, user=user, cwd=folder, check=True, stdout=subprocess.DEVNULL)
+
+        run("initdb", "--no-sync", "--username=shop", "--auth=trust", "--encoding=UTF8", "--locale=C")
+        run("pg_ctl", "start", "-l", f"{folder}/output", "-o", f"-k {folder} -h '' -c fsync=off")
+        try:
+            yield f"host={folder}&user=shop"
+        finally:
+            run("pg_ctl", "stop", "-m", "immediate")

@@ -1,0 +1,144 @@
+"""Tests of the module together with the CLI, which contains the C++ connectors."""
+
+import json
+import re
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+from urllib.request import Request, urlopen
+
+import pytest
+
+import eventlog
+from databases import Database
+from processes import LONG, Process, Processes, eventually
+from test_pages import free_port, read
+
+
+@pytest.mark.parametrize("kind", ["sqlite", "postgres"])
+def test_the_schema_files_are_those_of_the_library(cli: str, kind: str) -> None:
+    printed = subprocess.check_output([cli, "outbox", "schema", kind], text=True)
+    assert (Path(eventlog.__file__).parent / "sql" / f"{kind}_outbox.sql").read_text() == printed
+
+
+def test_cpp_and_python_relays_take_over_from_each_other(
+    cli: str, processes: Processes, directory: Path, tmp_path: Path, database: Database
+) -> None:
+    pipeline, port = tmp_path / "pipeline.toml", free_port()
+    pipeline.write_text(f'[relay]\nfrom = "{database.source}"\nadd_id = true\n')
+
+    def append(outbox: eventlog.Outbox, value: str) -> None:
+        with database.transaction() as connection:
+            outbox.append(connection, "orders", value, key="k", headers={"a": b"\xff"})
+        outbox.catch_up(LONG)
+
+    with eventlog.open(directory) as log:
+        with log.outbox(database, name="relay") as outbox:
+            append(outbox, "by Python")
+            command: list[str | Path] = [cli, "connect", directory, pipeline, "--metrics", f"127.0.0.1:{port}"]
+            relay = processes.run(*command, stderr=subprocess.STDOUT)
+            assert "[relay] standby" in relay.line()
+        assert relay.line().endswith("[relay] running")
+        with log.outbox(database, name="relay") as outbox:
+            append(outbox, "by C++")
+            with urlopen(f"http://127.0.0.1:{port}/metrics") as response:
+                assert b'eventlog_connector_backlog{connector="relay"}' in response.read()
+            relay.kill()
+            append(outbox, "by Python again")
+        records = list(log.read("orders"))
+    assert [record.text for record in records] == ["by Python", "by C++", "by Python again"]
+    assert {(record.key, record.headers["a"], len(record.headers["id"])) for record in records} == {
+        ("k", b"\xff", len(records[0].headers["id"]))
+    }
+
+
+@pytest.mark.skipif(not shutil.which("kcat"), reason="needs kcat")
+def test_a_shared_server_regains_the_log_and_stores_what_python_can_read(
+    cli: str, processes: Processes, directory: Path
+) -> None:
+    def produce(address: str, codec: str) -> None:
+        subprocess.run(
+            ["kcat", "-P", "-b", address, "-t", "orders", "-z", codec], input=codec.encode() * 99, check=True
+        )
+
+    server = processes.run(cli, "serve", directory, "--shared")
+    with eventlog.open(directory, may_own=False) as log:
+        address = server.line()
+        for codec in ["gzip", "snappy", "lz4"]:
+            produce(address, codec)
+        server.kill()
+        assert len(list(log.read("orders"))) == 3
+        produce(processes.run(cli, "serve", directory, "--shared").line(), "zstd")
+        log.topic("orders").append("own" * 99)
+        values = [record.text for record in log.consumer("billing", "orders", timeout=0, read_committed=True)]
+    assert values == [text * 99 for text in ["gzip", "snappy", "lz4", "zstd", "own"]]
+
+
+@pytest.mark.skipif(not shutil.which("kcat"), reason="needs kcat")
+def test_read_committed_skips_an_aborted_transaction(cli: str, processes: Processes, directory: Path) -> None:
+    address = processes.run(cli, "serve", directory, "--shared", "--topic", "orders:1").line()
+    command = ["kcat", "-P", "-b", address, "-t", "orders", "-X", "transactional.id=shop"]
+    with eventlog.open(directory) as log, subprocess.Popen(command, stdin=subprocess.PIPE) as aborted:
+        assert aborted.stdin is not None
+        aborted.stdin.write(b"aborted\n" * 10_000)
+        aborted.stdin.flush()
+        eventually(lambda: list(log.read("orders")))
+        aborted.kill()
+        subprocess.run(command, input=b"committed\n", check=True)
+        eventually(lambda: [record.text for record in log.read("orders", read_committed=True)] == ["committed"])
+
+
+def test_a_shared_server_waits_for_the_owner(cli: str, processes: Processes, directory: Path) -> None:
+    owner = processes.start_owner()
+    server = processes.run(cli, "serve", directory, "--shared", stderr=subprocess.STDOUT)
+    assert "waiting until the owner" in server.line()
+    owner.kill()
+    assert server.line().startswith("127.0.0.1:")
+    server.send_signal(signal.SIGTERM)
+    assert server.finish() == (0, "")
+
+
+def test_a_shared_console_resets_a_group(cli: str, processes: Processes, directory: Path) -> None:
+    with eventlog.open(directory) as log:
+        log.topic("orders").extend(["a", "b"])
+        log.reset("billing", "orders", "end")
+        url = processes.run(cli, "console", directory, "--shared").line()
+        move = json.dumps({"group": "billing", "topic": "orders", "partitions": [[0, 2, 0]]}).encode()
+        urlopen(Request(url + "console/move", move, {"Content-Type": "application/json", "Origin": url[:-1]})).close()
+        assert log.lag("billing") == 2
+
+
+@pytest.mark.skipif(not shutil.which("kcat"), reason="needs kcat")
+def test_the_documented_buffer_survives_an_outage_of_the_cluster(
+    cli: str, processes: Processes, tmp_path: Path
+) -> None:
+    page, remote, local = read("docs/howto/kafka-buffer.md"), free_port(), free_port()
+    page = page.replace("kafka.example:9092", f"127.0.0.1:{remote}").replace(":9092", f":{local}")
+    [pipeline], [commands] = (re.findall(f"```{kind}\n(.*?)```", page, re.DOTALL) for kind in ("toml", "sh"))
+    (tmp_path / "pipeline.toml").write_text(pipeline)
+    create, serve = ([cli, *command.split()[1:]] for command in commands.splitlines())
+    assert processes.run(*create, cwd=tmp_path).finish()[0] == 0
+
+    def start_cluster() -> Process:
+        return processes.run(cli, "serve", tmp_path / "cluster", "--listen", f"127.0.0.1:{remote}")
+
+    def produce(numbers: range) -> None:
+        lines = "".join(f"ann:{number}\n" for number in numbers).encode()
+        subprocess.run(["kcat", "-P", "-b", f"127.0.0.1:{local}", "-t", "clicks", "-K:"], input=lines, check=True)
+
+    cluster, buffer = start_cluster(), processes.run(*serve, cwd=tmp_path)
+    assert cluster.line() and buffer.line()
+    with eventlog.open(tmp_path / "cluster", mode="read") as mirrored:
+
+        def received() -> list[int]:
+            return [int(record.text) for record in mirrored.read("clicks*", read_committed=True)]
+
+        produce(range(1000))
+        eventually(received)
+        cluster.kill()
+        produce(range(1000, 5000))
+        buffer.kill()
+        assert buffer.wait() and start_cluster().line() and processes.run(*serve, cwd=tmp_path).line()
+        eventually(lambda: len(received()) >= 5000)
+        assert received() == list(range(5000))
