@@ -1,6 +1,7 @@
 """Tests of consumer loops, and of the offsets that they commit."""
 
 import select
+from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from functools import partial
 from pathlib import Path
@@ -180,3 +181,21 @@ def test_consumer_timeout_does_not_advance_a_manual_clock() -> None:
         waiting = in_thread(lambda: next(log.consumer("g", "t")))
         topic.append("x")
         assert waiting.result(LONG).timestamp == now
+
+
+def test_a_poll_returns_if_its_topic_is_deleted_while_the_reader_starts(log: Log) -> None:
+    name, done = "t0", Event()
+
+    def poll() -> None:
+        while not done.is_set():
+            with suppress(eventlog.Error), log.read(name, until=None) as reader:
+                reader.poll()
+
+    readers = [in_thread(poll) for _ in range(2)]
+    for number in range(300):
+        name = f"t{number}"
+        log.topic(name, durability="process").append("a")
+        log.delete_topic(name)
+    done.set()
+    for reader in readers:
+        reader.result(LONG)
