@@ -259,7 +259,9 @@ TEST_CASE("a group with kLatest reset reads added partitions from their first re
       return absl::OkStatus();
     }
     joined = true;
-    REQUIRE(join("meanwhile").Commit().ok());
+    Consumer meanwhile = join("meanwhile");
+    REQUIRE(meanwhile.Commit().ok());
+    REQUIRE(meanwhile.Close().ok());  // inside a call of the log, the destructor does nothing
     return absl::OkStatus();
   });
   REQUIRE(log.AlterTopic("t", {.partitions = 2}).ok());
