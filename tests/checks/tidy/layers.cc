@@ -45,7 +45,7 @@ constexpr Layer kLayers[] = {
     {"connect", 10, "base format catalog engine client"},
     {"connect/postgres", 11, "base io text"},
     {"connect/mysql", 11, "base io format group text"},
-    {"connect/sqlite", 11, "base io connect text"},
+    {"connect/sqlite", 11, "base io os/posix connect text"},
     {"connect/http", 11, "base curl io text"},
     {"streams", 10, "base"},
     {"event_store", 10, "base"},

@@ -8,6 +8,7 @@
 
 #include "base/no_cancellation.h"
 #include "io/awaited.h"
+#include "os/posix/descriptor.h"
 
 namespace eventlog::inline v1::sqlite {
 namespace {
@@ -22,13 +23,12 @@ CommitWatch::CommitWatch(internal::EventFd wake) : wake_(std::move(wake)) {}
 CommitWatch::~CommitWatch() { Unwatch(); }
 
 void CommitWatch::Unwatch() {
-  const internal::NoCancellation no_cancellation;
-  if (inotify_ >= 0) close(inotify_);
+  if (inotify_ >= 0) internal::CloseDescriptor(inotify_);
 }
 
 void CommitWatch::Watch(const std::string& wal) {
   Unwatch();
-  inotify_ = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
+  inotify_ = internal::NewDescriptor([] { return inotify_init1(IN_CLOEXEC | IN_NONBLOCK); });
   inotify_add_watch(inotify_, wal.c_str(), IN_MODIFY);
   interval_ = kFirstInterval;
 }
