@@ -67,7 +67,7 @@ def test_release_wheels_have_the_metadata_and_all_sources(sdist: Path, tmp_path:
     with ZipFile(tmp_path / f"{RELEASE}-cp312-abi3-manylinux_2_28_x86_64.whl") as wheel:
         metadata = email.message_from_bytes(wheel.read(f"{RELEASE}.dist-info/METADATA"))
         files = {name for name in wheel.namelist() if name.startswith("eventlog/")}
-    sources = [path for path in (PACKAGE / "eventlog").rglob("*") if path.suffix in (".py", ".pyi", ".typed")]
+    sources = [path for path in (PACKAGE / "eventlog").rglob("*") if path.suffix in (".py", ".pyi", ".sql", ".typed")]
     assert files == {"eventlog/_core.abi3.so", *(str(path.relative_to(PACKAGE)) for path in sources)}
     assert metadata.get_all("Provides-Extra") == ["cron", "django"]
     assert all("extra ==" in requirement for requirement in metadata.get_all("Requires-Dist", []))
