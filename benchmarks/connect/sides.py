@@ -5,7 +5,6 @@ from abc import ABC, abstractmethod
 from pathlib import Path
 
 from databases import Database
-
 from processes import Process, free_port
 
 HERE = Path(__file__).resolve().parent

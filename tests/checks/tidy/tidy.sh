@@ -35,7 +35,7 @@ tidy_python() {
     $bin/pip install -q ruff==0.17.8 confluent-kafka==2.16.2 prometheus-client==0.27.0 wasmtime \
       types-protobuf django-stubs==6.1.4 import-linter==2.18
   fi
-  $bin/ruff check --quiet
+  $bin/ruff check --quiet --no-cache  # the cache misses a new module that changes the import order
   PYTHONPATH=packages/python-library quietly $bin/lint-imports --no-cache
   $bin/mypy --no-error-summary
   # Checked separately, because some module names collide with the others.
