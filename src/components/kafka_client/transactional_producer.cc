@@ -36,6 +36,16 @@ absl::StatusOr<std::unique_ptr<TransactionalProducer>> TransactionalProducer::Op
   return producer;
 }
 
+// librdkafka 2.0 fails an assertion if it is destroyed while it registers a partition with the
+// transaction. An abort ends the registrations, and does not keep read_committed consumers waiting.
+TransactionalProducer::~TransactionalProducer() {
+  constexpr int kAbortMs = 1000;
+  if (!is_in_transaction_) return;
+  if (rd_kafka_error_t* const error = rd_kafka_abort_transaction(client_.get(), kAbortMs)) {
+    rd_kafka_error_destroy(error);
+  }
+}
+
 // Kafka reports the same fencing error whether the transaction has timed out or a newer producer
 // has taken over the transactional ID. Use the age of the transaction to distinguish the two cases.
 absl::Status TransactionalProducer::Explain(absl::Status status) const {
@@ -75,6 +85,7 @@ absl::Status TransactionalProducer::Init() {
 absl::Status TransactionalProducer::Begin() {
   deliveries_.clear();
   limited_bytes_ = 0;
+  is_in_transaction_ = true;
   begun_ = internal::ReadClock(Clock::System());
   return Explain(
       client_.StatusOf(rd_kafka_begin_transaction(client_.get()), "beginning a transaction"));
@@ -156,13 +167,16 @@ absl::Status TransactionalProducer::SendOffsets(const ConsumerGroupMetadata& gro
 // A timeout of -1 means the remaining time of the transaction. librdkafka expects callers not to
 // pass a shorter timeout.
 absl::Status TransactionalProducer::Commit() {
-  return Explain(
-      client_.StatusOf(rd_kafka_commit_transaction(client_.get(), -1), "committing a transaction"));
+  EVENTLOG_RETURN_IF_ERROR(Explain(client_.StatusOf(rd_kafka_commit_transaction(client_.get(), -1),
+                                                    "committing a transaction")));
+  is_in_transaction_ = false;
+  return absl::OkStatus();
 }
 
 absl::Status TransactionalProducer::Abort() {
   EVENTLOG_RETURN_IF_ERROR(Explain(
       client_.StatusOf(rd_kafka_abort_transaction(client_.get(), -1), "aborting a transaction")));
+  is_in_transaction_ = false;
   return AwaitDeliveries();
 }
 

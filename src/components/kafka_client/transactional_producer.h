@@ -32,6 +32,11 @@ class TransactionalProducer {
   static absl::StatusOr<std::unique_ptr<TransactionalProducer>> Open(
       const KafkaClientOptions& options, const std::string& id, const std::atomic<bool>* is_ending);
 
+  // Aborts an open transaction, and waits up to a second for that.
+  ~TransactionalProducer();
+  TransactionalProducer(const TransactionalProducer&) = delete;
+  TransactionalProducer& operator=(const TransactionalProducer&) = delete;
+
   const Client& client() const { return client_; }
 
   // Fences all older producers with this ID and ends their open transaction. Call it once.
@@ -73,6 +78,7 @@ class TransactionalProducer {
   absl::Status Await(std::string_view call, absl::FunctionRef<rd_kafka_error_t*(int ms)> wait);
 
   const std::atomic<bool>* is_ending_ = nullptr;
+  bool is_in_transaction_ = false;
   int64_t batch_bytes_ = 0;  // librdkafka's batch.size
   // Bytes in flight to topics whose batch size limit is below batch_bytes_.
   int64_t limited_bytes_ = 0;
