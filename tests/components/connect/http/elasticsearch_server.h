@@ -51,8 +51,9 @@ class ElasticsearchServer {
     }
     REQUIRE(child_ > 0);
     std::string server_log;
-    for (int i = 0; i < 6000 && server_log.find("] started {") == server_log.npos; ++i) {
-      absl::SleepFor(absl::Milliseconds(10));
+    while (server_log.find("] started {") == server_log.npos &&
+           waitpid(child_, nullptr, WNOHANG) == 0) {
+      absl::SleepFor(absl::Milliseconds(100));
       server_log = ReadFileText(output);
     }
     INFO(server_log);

@@ -14,7 +14,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "support/catch.h"
+#include "base/assert.h"
 
 namespace eventlog::test {
 
@@ -40,9 +40,9 @@ class MockServer {
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     auto* const any = reinterpret_cast<sockaddr*>(&address);
     socklen_t length = sizeof address;
-    REQUIRE(bind(listener_, any, length) == 0);
-    REQUIRE(listen(listener_, 10) == 0);
-    REQUIRE(getsockname(listener_, any, &length) == 0);
+    EVENTLOG_ASSERT(bind(listener_, any, length) == 0);
+    EVENTLOG_ASSERT(listen(listener_, 10) == 0);
+    EVENTLOG_ASSERT(getsockname(listener_, any, &length) == 0);
     url_ = "http://127.0.0.1:" + std::to_string(ntohs(address.sin_port));
     thread_ = std::thread([this] { Run(); });
   }
