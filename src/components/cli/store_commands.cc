@@ -92,8 +92,10 @@ std::string RestoreSummary(const RestoreCommand& command, const RestorePoint& po
     return text + fmt::format("restored the topic {} into {} as of {}\n", command.topic,
                               command.directory, TimeOf(point));
   }
-  return text + fmt::format("restored {} as of {}: {} verified{}\n", command.directory,
-                            TimeOf(point), HumanBytes(point.bytes),
+  const std::string extent = losses.empty() ? HumanBytes(point.bytes) + " verified"
+                                            : "verified, without the lost offsets above";
+  return text + fmt::format("restored {} as of {}: {}{}\n", command.directory, TimeOf(point),
+                            extent,
                             command.resume ? "; only this log can continue the backup" : "");
 }
 

@@ -2,6 +2,7 @@
 
 #include "backup/replica_state.h"
 #include "backup/source.h"
+#include "base/error.h"
 #include "base/no_cancellation.h"
 #include "base/validation_errors.h"
 #include "continuous_backup/audit.h"
@@ -9,6 +10,7 @@
 #include "continuous_backup/lineage.h"
 #include "continuous_backup/log_differ.h"
 #include "eventlog/continuous_backup.h"
+#include "fmt/format.h"
 
 namespace eventlog::inline v1 {
 namespace internal {
@@ -72,7 +74,15 @@ absl::StatusOr<StoreDescription> CheckStore(const StoreCheckOptions& options) {
         internal::ReadReplicaLag(options.file_system, options.directory, options.clock->Now());
   }
   EVENTLOG_ASSIGN_OR_RETURN(const internal::Audit audit, internal::AuditPoint(store, head.newest));
-  EVENTLOG_RETURN_IF_ERROR(audit.loss);
+  if (!audit.loss.ok()) {
+    return internal::MakeError(
+        ReasonOf(audit.loss),
+        fmt::format("{}{}. If the log is intact, run the backup again to repair the store",
+                    std::string(audit.loss.message()),
+                    audit.losses > 1
+                        ? fmt::format("; {} objects are affected in total", audit.losses)
+                        : ""));
+  }
   EVENTLOG_ASSIGN_OR_RETURN(const auto oldest,
                             internal::FindOldestPoint(store, head.newest.number));
   description.newest = DescribePoint(head.newest);

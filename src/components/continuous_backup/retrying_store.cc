@@ -44,8 +44,8 @@ absl::Duration RetryingStore::NoteResponse(const absl::Status& status,
 }
 
 absl::Status RetryingStore::Retry(absl::FunctionRef<absl::Status()> request) {
+  const absl::Duration failing_since = clock_->Monotonic();  // a timeout counts too
   absl::Status status = request();
-  const absl::Duration failing_since = clock_->Monotonic();
   for (absl::Duration pause = absl::Milliseconds(100);;
        pause = std::min(2 * pause, kLongestRetryPause)) {
     const absl::Duration wait = std::min(pause, NoteResponse(status, failing_since));

@@ -57,8 +57,8 @@ absl::Status Shipper::Start() {
                                                                audit.lost_chunks, options_.verify));
   if (audit.losses + corrupt > 0) {
     report_.warning =
-        fmt::format("{} objects of {} were missing or corrupt, and are uploaded again",
-                    audit.losses + corrupt, store_->location());
+        fmt::format("{} had missing or corrupt objects ({}), which are uploaded again",
+                    store_->location(), audit.losses + corrupt);
   }
   // A new base is cheaper than verifying the chain.
   if (!chain.has_value() || options_.verify) {

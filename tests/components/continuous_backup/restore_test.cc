@@ -116,7 +116,7 @@ TEST_CASE_METHOD(SixPoints,
   StartBackup(options);
   Ship();
   CHECK_THAT(backup.Describe().warning,
-             Catch::Contains("1 objects of store were missing or corrupt"));
+             Catch::Contains("store had missing or corrupt objects (1)"));
   CHECK(RestoredState() == states.back());
 }
 

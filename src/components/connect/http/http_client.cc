@@ -111,8 +111,9 @@ std::string WithoutSlashes(std::string url) {
 }
 
 absl::Status HttpError(const std::string& url, long status, std::string_view words) {
-  const std::string message =
-      fmt::format("{} returned HTTP {}: {}", url, status, PrintableLine(words));
+  const bool has_words = words.find_first_not_of(": ") != std::string_view::npos;
+  const std::string message = fmt::format("{} returned HTTP {}{}", url, status,
+                                          has_words ? ": " + PrintableLine(words) : "");
   switch (status) {
     case 401:
       return absl::UnauthenticatedError(message);
