@@ -376,6 +376,19 @@ TEST_CASE("a write with ExpectVersion skips an offset that the key has in a form
   CHECK(ReasonOf(world.log.Write(batch)) == ErrorReason::kConflict);
 }
 
+// A leader skips no offsets, so it rejects the version as ambiguous.
+TEST_CASE("a version from a key's former partition is accepted only once", "[scenario]") {
+  GrowingLog world(AnyWorld());
+  const std::string key = KeyIn({0, 2});
+  const int64_t version = world.Append({.key = key, .value = "old"});
+  world.Grow(3);
+  world.Append({.key = key, .value = "first", .expected_version = version});
+  const auto stale = world.topic.Append({.key = key, .value = "lost", .expected_version = version});
+  const ErrorReason reason = ReasonOf(stale.status());
+  CHECK((reason == ErrorReason::kConflict || reason == ErrorReason::kAmbiguousKey));
+  CHECK(world.Latest(key).value == "first");
+}
+
 TEST_CASE("key lookups find a key that was written to the wrong partition", "[scenario]") {
   GrowingLog world(AnyWorld());
   const std::string key = KeyIn({0});
