@@ -9,7 +9,8 @@ set(installed ${CMAKE_CURRENT_BINARY_DIR}/installed)
 set(prefix ${installed}/moved)
 set(fixed DIRECTORY=${installed} PREFIX=${prefix} LIBDIR=${CMAKE_INSTALL_LIBDIR}
   BUILD=${PROJECT_BINARY_DIR} SOURCE=${PROJECT_SOURCE_DIR} PACKAGE=${CMAKE_CURRENT_SOURCE_DIR}
-  COMPILER=${CMAKE_CXX_COMPILER} GENERATOR=${CMAKE_GENERATOR} PKG_CONFIG=${EVENTLOG_PKG_CONFIG})
+  COMPILER=${CMAKE_CXX_COMPILER} GENERATOR=${CMAKE_GENERATOR} PKG_CONFIG=${EVENTLOG_PKG_CONFIG}
+  CCACHE=${EVENTLOG_CCACHE})
 list(TRANSFORM fixed PREPEND -D)
 
 # eventlog_package_test(<fact> <script> <arguments>...): runs <script>.cmake as the test.
@@ -36,7 +37,7 @@ eventlog_package_test("pkg-config provides all dependencies" pkg_config)
 # This test compiles the library again, so it runs only in `./dev systems hosts`.
 set(name "package: FetchContent works with the host's own Abseil")
 add_test(NAME ${name} CONFIGURATIONS systems
-  COMMAND ${CMAKE_COMMAND} ${fixed} -DPROJECT=fetch_content -DCCACHE=${EVENTLOG_CCACHE}
+  COMMAND ${CMAKE_COMMAND} ${fixed} -DPROJECT=fetch_content
     -P ${CMAKE_CURRENT_SOURCE_DIR}/project.cmake)
 set_tests_properties(${name} PROPERTIES LABELS "package;hosts" TIMEOUT 1800)
 include(hosts.cmake)
@@ -49,7 +50,7 @@ set_tests_properties(${name} PROPERTIES LABELS package FIXTURES_REQUIRED eventlo
 # fmt 9 and later can build the library. To test one: -DEVENTLOG_OWN_FMT=<the parent of its fmt/>.
 set(EVENTLOG_OWN_FMT "" CACHE PATH "Headers of another fmt, with which a test builds everything")
 eventlog_package_test("a host can use its own fmt" project
-  -DPROJECT=own_fmt -DOWN_FMT=${EVENTLOG_OWN_FMT} -DCCACHE=${EVENTLOG_CCACHE})
+  -DPROJECT=own_fmt -DOWN_FMT=${EVENTLOG_OWN_FMT})
 set_tests_properties("package: a host can use its own fmt" PROPERTIES
   FIXTURES_REQUIRED "" PROCESSORS 2 TIMEOUT 1800)
 if(NOT EVENTLOG_OWN_FMT)

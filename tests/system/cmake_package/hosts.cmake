@@ -20,7 +20,7 @@ function(eventlog_host name)
   list(JOIN row_SET | variables)
   add_test(NAME "hosts: ${name}" ${configurations} COMMAND ${CMAKE_COMMAND} ${fixed}
     -DFOLDER=${folder} "-DVARIABLES=${variables}" -DCONFIGURE_ONLY=${row_CONFIGURE_ONLY}
-    "-DFAILS=${row_FAILS}" -DCCACHE=${EVENTLOG_CCACHE} -P ${CMAKE_CURRENT_SOURCE_DIR}/host.cmake)
+    "-DFAILS=${row_FAILS}" -P ${CMAKE_CURRENT_SOURCE_DIR}/host.cmake)
   set_tests_properties("hosts: ${name}" PROPERTIES LABELS hosts TIMEOUT 3600)
   if(NOT row_SUBPROJECT)
     set_tests_properties("hosts: ${name}" PROPERTIES FIXTURES_REQUIRED eventlog_installation)

@@ -14,11 +14,18 @@ if(EVENTLOG_SANITIZE STREQUAL "address")
 endif()
 
 file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py)
+string(REGEX MATCH "^[^;]*" first "${EVENTLOG_PYTHON}")
 foreach(python IN LISTS EVENTLOG_PYTHON)
   execute_process(OUTPUT_VARIABLE version COMMAND ${python} -c
     "import sysconfig; print(sysconfig.get_config_var('LDVERSION'), end='')")
   foreach(file IN LISTS files)
-    add_test(NAME "python ${version}: ${file}" COMMAND ${python} -m pytest -q ${file}
+    # The slowest files run with the further Pythons only in `./dev test -C torture`, as in CI.
+    set(configurations "")
+    if(file MATCHES "^test_(django|examples|kills|pages)" AND NOT python STREQUAL first)
+      set(configurations CONFIGURATIONS torture)
+    endif()
+    add_test(NAME "python ${version}: ${file}" ${configurations}
+      COMMAND ${python} -m pytest -q ${file}
       WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties("python ${version}: ${file}" PROPERTIES
       LABELS python TIMEOUT ${eventlog_test_seconds} ENVIRONMENT "${environment}")
@@ -27,9 +34,8 @@ endforeach()
 
 # Independent of the Python version, and of how the module was built.
 if(EVENTLOG_PYTHON AND NOT EVENTLOG_SANITIZE)
-  list(GET EVENTLOG_PYTHON 0 python)
   foreach(file source_package.py outbox_faults.py with_cli.py)
-    add_test(NAME "python: ${file}" COMMAND ${python} -m pytest -q ${file}
+    add_test(NAME "python: ${file}" COMMAND ${first} -m pytest -q ${file}
       WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties("python: ${file}" PROPERTIES
       LABELS python TIMEOUT ${eventlog_test_seconds} ENVIRONMENT "${environment}")
