@@ -28,6 +28,7 @@ class DeadLetter {
   static constexpr std::string_view kGroup = "__dlq.errors.group";          // group that failed
   static constexpr std::string_view kDeliveryCount = "__dlq.errors.delivery.count";  // attempts
   static constexpr std::string_view kMessage = "__dlq.errors.message";               // reason
+  static constexpr std::string_view kDetails = "__dlq.errors.details";  // optional: a stack trace
 
   // Returns the default dead-letter topic of a work queue.
   static std::string TopicOf(std::string_view group);
@@ -39,7 +40,8 @@ class DeadLetter {
   DeadLetter(const DeadLetter&) = delete;
   DeadLetter& operator=(const DeadLetter&) = delete;
 
-  // Adds a header. Its name must begin with "__dlq.errors." or "__streams.errors.".
+  // Adds a header. Its name must begin with "__dlq.errors." or "__streams.errors.". `value` is
+  // truncated to 4,096 bytes, or to 16 KiB for kDetails.
   void Add(std::string_view key, std::string_view value);
   // Returns the record to append. Valid as long as this object and the original record.
   const ProducerRecord& record() const ABSL_ATTRIBUTE_LIFETIME_BOUND { return record_; }

@@ -87,6 +87,9 @@ class JobQueue {
   static constexpr std::string_view kStateHeader = "state";  // a header of every outcome
   // An optional header of an outcome: the job's delivery count, in decimal.
   static constexpr std::string_view kDeliveryCountHeader = "deliveries";
+  // A header that makes a job due regardless of its timestamp. Add it to jobs without a delay, so
+  // that they are not delayed if the wall clock is set back. Its value is ignored.
+  static constexpr std::string_view kImmediateHeader = "__job.now";
   // Returns the group's name followed by ".job-outcomes".
   [[nodiscard]] static std::string OutcomeTopicOf(std::string_view group);
 

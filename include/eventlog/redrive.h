@@ -39,9 +39,10 @@ struct RedriveCounts {
 //     EVENTLOG_ASSIGN_OR_RETURN(auto counts, eventlog::Redrive(&log, {.group = "packers"}));
 //     if (counts.kept > 0) return absl::AbortedError("some dead letters remain");
 //
-// A dead letter that cannot be moved, for example because its topic was deleted, is kept. So is a
-// job that fails again during the call. After a crash or an error, the next call resumes, so each
-// dead letter is moved exactly once. Without a default dead-letter topic, there is nothing to do.
+// DeadJobs retries single jobs. A dead letter that cannot be moved, for example because its topic
+// was deleted, is kept. So is a job that fails again during the call. After a crash or an error,
+// the next call resumes, so each dead letter is moved exactly once. Without a default dead-letter
+// topic, there is nothing to do.
 //
 // InvalidArgument (kInvalidOption); NotFound (kUnknownTopic: `dead_letter_topic`);
 // FailedPrecondition (kGroupActive: another redrive of the topic is running; without a reason: the

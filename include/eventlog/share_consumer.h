@@ -41,8 +41,8 @@ struct ShareConsumerOptions {
   // alone. A process crash counts as a failure. Twenty deliveries take eight hours. Default 20; 1
   // to 1,000,000.
   int32_t delivery_count_limit = 20;
-  // Delivers a record no earlier than its timestamp. Use it to delay jobs; they do not block other
-  // records. Default false.
+  // Delivers a record no earlier than its timestamp, unless it has JobQueue::kImmediateHeader. Use
+  // it to delay jobs; they do not block other records. Default false.
   bool wait_for_timestamp = false;
   // The topic for records that were rejected or have failed too often. It receives a copy of the
   // record, with Kafka's headers for the origin and the reason: __dlq.errors.topic, .partition,
@@ -113,10 +113,22 @@ class ShareConsumer {
   // human-readable text, truncated to 4 KiB. Same errors as Accept; also InvalidArgument
   // (kInvalidOption) if the dead-letter topic is compacted and the record has no key.
   [[nodiscard]] absl::Status Reject(const RecordView& record, std::string_view reason);
-  // Returns a job that the worker has not started. The delivery does not count, and the record is
-  // available again immediately. It does count if the log's writer crashes before its next
-  // checkpoint. Writes nothing. FailedPrecondition (kNotHeld); NotFound (kUnknownTopic).
+  // Like the above, and stores the first 16 KiB of `details`, such as a stack trace, in the header
+  // DeadLetter::kDetails. An owner of an earlier release stores no details.
+  [[nodiscard]] absl::Status Reject(const RecordView& record, std::string_view reason,
+                                    std::string_view details);
+  // Returns a job that the worker has not started. The delivery does not count, unless the disk is
+  // full or the power fails, and the record is available again immediately. Does not sync.
+  // FailedPrecondition (kNotHeld); NotFound (kUnknownTopic).
   [[nodiscard]] absl::Status GiveBack(const RecordView& record);
+  // Like the above, but the record is available after `delay`, or after the next owner failover. An
+  // owner of an earlier release counts the delivery.
+  [[nodiscard]] absl::Status GiveBack(const RecordView& record, absl::Duration delay);
+  // Declares that a held job cannot be the cause if this process dies, for example because it runs
+  // in a child process. It is then retried after its backoff, without isolation. Does not sync. An
+  // owner of an earlier release ignores the call. Another thread may acknowledge the job
+  // concurrently. Same errors as Accept.
+  [[nodiscard]] absl::Status ExemptFromIsolation(const RecordView& record);
 
   // Stops delivering records: Poll returns kClosed on all threads. Records that workers hold can
   // still be acknowledged. The group counts as active until this object is destroyed. Closing it

@@ -11,7 +11,7 @@
 namespace eventlog::inline v1::internal {
 
 absl::Status WriteDeadLetter(Queues* queues, const HeldRecord& held, std::string_view to,
-                             std::string_view why, Receipt* receipt) {
+                             const Rejection& why, Receipt* receipt) {
   constexpr int64_t kReadBytes = 256 << 10;
   if (*held.topic->name() == to) return queues->Accept(held);
   std::vector<RecordView> views;

@@ -12,6 +12,6 @@ namespace eventlog::inline v1::internal {
 // Like Queues::Reject, but reads the job's record from the log. No dead letter is written if
 // retention or compaction has deleted the record, or if the record is already in the topic `to`.
 absl::Status WriteDeadLetter(Queues* queues, const HeldRecord& held, std::string_view to,
-                             std::string_view why, Receipt* receipt = nullptr);
+                             const Rejection& why, Receipt* receipt = nullptr);
 
 }  // namespace eventlog::inline v1::internal

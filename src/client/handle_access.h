@@ -13,6 +13,13 @@ struct HandleAccess {
     handle.state_ = std::move(state);
     return handle;
   }
+  // Like Make, for a Log whose destructor does not close the log.
+  template <typename Handle, typename Pointer>
+  static Handle MakeBorrowed(Pointer state) {
+    Handle handle = Make<Handle>(std::move(state));
+    handle.closes_ = false;
+    return handle;
+  }
   // Creates a handle that is backed by a Kafka cluster (engine/cluster_handles.h).
   template <typename Handle, typename Pointer>
   static Handle MakeOfCluster(Pointer cluster) {

@@ -17,7 +17,7 @@ UnfinishedJob UnfinishedJobOf(const JobRange& range, const RecordView& record, a
       range.deliveries == 0 ? record.timestamp() : now + absl::Milliseconds(range.wait_ms);
   if (range.is_held) {
     job.state = JobState::kRunning;
-  } else if (due > now) {
+  } else if (range.deliveries == 0 ? IsDelayed(record, now) : due > now) {
     job.state = JobState::kDelayed;
     job.due = due;
   }

@@ -1,29 +1,17 @@
 #include "eventlog/redrive.h"
 
-#include <optional>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/numbers.h"
 #include "base/error.h"
-#include "base/text.h"
-#include "client/handle_access.h"
-#include "client/redrive_topic.h"
-#include "client/redriven_jobs.h"
-#include "engine/topic_state.h"
+#include "client/dead_letter_topic.h"
+#include "client/original_records.h"
 #include "eventlog/dead_letter.h"
-#include "eventlog/job_queue.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1 {
 namespace {
-
-// Unlike Log::OpenTopic, never creates the topic.
-absl::StatusOr<Topic> OpenExistingTopic(Log* log, std::string_view name) {
-  EVENTLOG_RETURN_IF_ERROR(log->DescribeTopic(name).status());
-  return log->OpenTopic(name);
-}
 
 // Checks that the topic `letters` is a dead-letter topic, and contains no dead letters of groups
 // other than `group`. The check is needed because several queues may use the same dead-letter
@@ -62,17 +50,15 @@ class Redriver {
   Redriver(Log* log, const RedriveOptions& options, Topic letters)
       : log_(log),
         options_(options),
-        letters_(std::move(letters)),
-        group_(std::string(letters_.name()) + ".redrive") {}
+        letters_(letters),
+        removals_(log, std::move(letters)),
+        group_(removals_.group()) {}
 
   absl::StatusOr<RedriveCounts> Run() {
     const ConsumerOptions options = {.group = group_, .topics = {std::string(letters_.name())}};
     EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer, log_->NewConsumer(options));
     EVENTLOG_ASSIGN_OR_RETURN(ends_, consumer.ListOffsets(OffsetSpec::Latest()));
-    absl::StatusOr<Topic> outcomes =
-        OpenExistingTopic(log_, JobQueue::OutcomeTopicOf(options_.group));
-    const bool is_local = internal::ClusterOf(internal::HandleAccess::State(letters_)) == nullptr;
-    if (outcomes.ok() && is_local) outcomes_ = *std::move(outcomes);
+    EVENTLOG_RETURN_IF_ERROR(removals_.Load());
     ConsumerRecords records;
     do {
       EVENTLOG_RETURN_IF_ERROR(consumer.Poll(absl::ZeroDuration(), &records));
@@ -82,6 +68,7 @@ class Redriver {
     for (const TopicPartitionOffset& end : ends_) {
       EVENTLOG_RETURN_IF_ERROR(letters_.DeleteRecords(end.partition, end.offset));
     }
+    EVENTLOG_RETURN_IF_ERROR(removals_.DeleteRemoved());
     EVENTLOG_RETURN_IF_ERROR(consumer.Close());
     const absl::Status deleted = log_->DeleteGroup(group_);
     // The group has no offsets if the topic was empty, and is active if another redrive has begun.
@@ -100,7 +87,9 @@ class Redriver {
     std::vector<RecordView> letters;
     // Skip the dead letters that were appended after the start, including those that were kept.
     for (const RecordView& letter : records) {
-      if (letter.offset() < EndOf(letter.partition()).offset) letters.push_back(letter);
+      if (letter.offset() < EndOf(letter.partition()).offset && !removals_.IsRemoved(letter)) {
+        letters.push_back(letter);
+      }
     }
     std::vector<TopicPartitionOffset> next = records.NextOffsets();
     for (TopicPartitionOffset& offset : next) {
@@ -129,16 +118,16 @@ class Redriver {
                                std::vector<absl::Status>* results,
                                std::vector<RecordMetadata>* positions) {
     WriteBatch batch;
-    internal::RedrivenJobs jobs(options_.group, outcomes_.value_or(Topic()));
+    internal::OriginalRecords originals(log_, options_, &batch);
     for (std::size_t i = 0; i < letters.size(); ++i) {
       absl::Status* const result = &(*results)[i];
-      if (result->ok()) *result = AddOriginalRecord(letters[i], &jobs, &batch);
+      if (result->ok()) *result = originals.Add(letters[i]);
       if (result->ok()) continue;
       ProducerRecord same(letters[i]);
       same.partition = letters[i].partition();
       batch.Append(letters_, same);
     }
-    jobs.AppendTo(&batch);
+    originals.Finish();
     batch.CommitOffsets(member_, next);
     absl::Status written = log_->Write(batch, positions);
     if (written.ok()) return true;
@@ -151,57 +140,12 @@ class Redriver {
     return false;
   }
 
-  // Restores the original record from the dead letter `letter`, and adds it to *batch for its
-  // original topic and partition. If that is impossible, returns the error and adds nothing.
-  absl::Status AddOriginalRecord(const RecordView& letter, internal::RedrivenJobs* jobs,
-                                 WriteBatch* batch) const {
-    const auto name = letter.headers().Last(DeadLetter::kTopic);
-    const auto partition = letter.headers().Last(DeadLetter::kPartition);
-    ProducerRecord record(letter);
-    if (!name.has_value() || !partition.has_value() ||
-        !absl::SimpleAtoi(internal::ToAbsl(*partition), &record.partition)) {
-      return internal::MakeError(absl::StatusCode::kInvalidArgument,
-                                 "the record is not a dead letter: the header with its original "
-                                 "topic or partition is missing or invalid");
-    }
-    if (!options_.topic.empty() && *name != options_.topic) {
-      return internal::MakeError(absl::StatusCode::kInvalidArgument,
-                                 fmt::format("the dead letter belongs to topic {}", *name));
-    }
-    // A record of a source was never in a partition.
-    const bool is_from_source = record.partition == kAnyPartition;
-    if (options_.connector && !is_from_source) return AddForSink(letter, batch);
-    if (is_from_source) EVENTLOG_RETURN_IF_ERROR(log_->OpenTopic(*name));
-    EVENTLOG_ASSIGN_OR_RETURN(const TopicDescription known, log_->DescribeTopic(*name));
-    EVENTLOG_ASSIGN_OR_RETURN(const Topic target, log_->OpenTopic(known.name));
-    if (known.options.key_index == true && !record.key.is_null()) {
-      // The topic may have been recreated with a different number of partitions.
-      record.partition = PartitionForKey(letter.key(), target.partitions());
-    }
-    std::vector<Header> headers = DeadLetter::HeadersBefore(letter.headers());
-    if (outcomes_.has_value()) {
-      EVENTLOG_RETURN_IF_ERROR(jobs->Add(letter, target, record.partition, &headers));
-    }
-    record.headers = headers;
-    batch->Append(target, record);
-    return absl::OkStatus();
-  }
-
-  absl::Status AddForSink(const RecordView& letter, WriteBatch* batch) const {
-    const TopicOptions options = {.retention = absl::Hours(24),
-                                  .retain_for_groups = {options_.group}};
-    EVENTLOG_ASSIGN_OR_RETURN(const Topic topic,
-                              log_->OpenTopic(internal::RedriveTopicOf(letters_.name()), options));
-    batch->Append(topic, letter);
-    return absl::OkStatus();
-  }
-
   Log* const log_;
   const RedriveOptions& options_;
   const Topic letters_;
+  internal::DeadLetterTopic removals_;
   const std::string group_;  // stores the position
   ConsumerGroupMetadata member_;
-  std::optional<Topic> outcomes_;  // if the group records outcomes
   // The end offset of each partition of the dead-letter topic when the redrive started.
   std::vector<TopicPartitionOffset> ends_;
   RedriveCounts counts_;
@@ -216,7 +160,7 @@ absl::StatusOr<RedriveCounts> Redrive(Log* log, const RedriveOptions& options) {
   const bool is_default = options.dead_letter_topic.empty();
   const std::string name =
       is_default ? DeadLetter::TopicOf(options.group) : options.dead_letter_topic;
-  absl::StatusOr<Topic> letters = OpenExistingTopic(log, name);
+  absl::StatusOr<Topic> letters = internal::OpenExistingTopic(log, name);
   if (is_default && absl::IsNotFound(letters.status())) return RedriveCounts();
   EVENTLOG_RETURN_IF_ERROR(letters.status());
   EVENTLOG_RETURN_IF_ERROR(CheckDeadLetterTopic(options.group, name, log));

@@ -10,8 +10,8 @@
 
 namespace eventlog::inline v1::internal {
 
-absl::StatusOr<std::optional<std::string>> RedrivenJobs::IdOf(const RecordView& letter,
-                                                              const Topic& topic) const {
+absl::StatusOr<std::optional<std::string>> IdOfDeadJob(const RecordView& letter, const Topic& topic,
+                                                       const std::string& group) {
   const std::shared_ptr<TopicState>& state = HandleAccess::State(topic);
   const HeadersView headers = letter.headers();
   if (const auto id = headers.Last(kDeadJobIdHeader); id.has_value()) {
@@ -26,7 +26,7 @@ absl::StatusOr<std::optional<std::string>> RedrivenJobs::IdOf(const RecordView& 
       partition < 0 || partition >= topic.partitions()) {
     return std::nullopt;
   }
-  JobScanner scanner(state, partition, group_);
+  JobScanner scanner(state, partition, group);
   EVENTLOG_ASSIGN_OR_RETURN(std::optional<StoredJob> job, scanner.Find(offset));
   // If the topic was recreated, the offset belongs to another job.
   bool is_same = job.has_value() && job->timestamp == letter.timestamp();
@@ -40,7 +40,7 @@ absl::StatusOr<std::optional<std::string>> RedrivenJobs::IdOf(const RecordView& 
 
 absl::Status RedrivenJobs::Add(const RecordView& letter, const Topic& topic, int32_t partition,
                                std::vector<Header>* headers) {
-  EVENTLOG_ASSIGN_OR_RETURN(std::optional<std::string> id, IdOf(letter, topic));
+  EVENTLOG_ASSIGN_OR_RETURN(std::optional<std::string> id, IdOfDeadJob(letter, topic, group_));
   if (!id.has_value()) return absl::OkStatus();
   const TopicPartition key = {std::string(topic.name()), partition};
   if (!ends_.contains(key)) {

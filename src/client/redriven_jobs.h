@@ -13,6 +13,11 @@
 
 namespace eventlog::inline v1::internal {
 
+// Returns the ID of the job of `letter` in its topic. Returns nullopt if the topic was recreated,
+// or if the dead letter has no ID and the job's record has been deleted.
+absl::StatusOr<std::optional<std::string>> IdOfDeadJob(const RecordView& letter, const Topic& topic,
+                                                       const std::string& group);
+
 // The jobs of one write. The new record stores the ID in a header. The same write deletes the job's
 // outcome, and stores the record's position under RedriveKeyOf. Not thread-safe.
 class RedrivenJobs {
@@ -29,9 +34,6 @@ class RedrivenJobs {
   void AppendTo(WriteBatch* batch) const;
 
  private:
-  absl::StatusOr<std::optional<std::string>> IdOf(const RecordView& letter,
-                                                  const Topic& topic) const;
-
   const std::string group_;
   const Topic outcomes_;
   std::string header_;

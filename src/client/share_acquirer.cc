@@ -120,7 +120,7 @@ absl::Status ShareAcquirer::DeadLetterExhausted(const SharePartition::Offer& off
     from_.queue->records.Hold(offer.begin, worker.holder, offer.deliveries);
   }
   return WriteDeadLetter(engine_->queues(), {from_.topic, from_.queue, offer.begin, worker.holder},
-                         dead_letter_topic_, "delivery count limit reached");
+                         dead_letter_topic_, {"delivery count limit reached"});
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -64,15 +64,30 @@ absl::Status ShareConsumer::Release(const RecordView& record, absl::Duration del
 }
 
 absl::Status ShareConsumer::Reject(const RecordView& record, std::string_view reason) {
+  return Reject(record, reason, /*details=*/"");
+}
+
+absl::Status ShareConsumer::Reject(const RecordView& record, std::string_view reason,
+                                   std::string_view details) {
   const internal::Call call(EngineOf(state_));
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  return state_->Reject(record, reason);
+  return state_->Reject(record, {reason, details});
 }
 
 absl::Status ShareConsumer::GiveBack(const RecordView& record) {
+  return GiveBack(record, absl::ZeroDuration());
+}
+
+absl::Status ShareConsumer::GiveBack(const RecordView& record, absl::Duration delay) {
   const internal::Call call(EngineOf(state_));
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  return state_->GiveBack(record);
+  return state_->GiveBack(record, delay);
+}
+
+absl::Status ShareConsumer::ExemptFromIsolation(const RecordView& record) {
+  const internal::Call call(EngineOf(state_));
+  EVENTLOG_RETURN_IF_ERROR(call.status());
+  return state_->Exempt(record);
 }
 
 void ShareConsumer::Close() {

@@ -74,8 +74,9 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   // --- acknowledgements. The caller must hold a Call, which keeps the log open.
   absl::Status Accept(const RecordView& record);
   absl::Status Release(const RecordView& record, absl::Duration delay);
-  absl::Status Reject(const RecordView& record, std::string_view reason);
-  absl::Status GiveBack(const RecordView& record);
+  absl::Status Reject(const RecordView& record, const Rejection& why);
+  absl::Status GiveBack(const RecordView& record, absl::Duration delay);
+  absl::Status Exempt(const RecordView& record);
 
  private:
   using Sources = std::vector<std::shared_ptr<ShareSource>>;

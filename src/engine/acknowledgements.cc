@@ -14,7 +14,8 @@ Acknowledgements::~Acknowledgements() {
   Return([](SharePartition* records, int64_t offset) { records->Unsettle(offset); });
 }
 
-absl::StatusOr<int32_t> Acknowledgements::Add(const HeldRecord& record) {
+absl::StatusOr<int32_t> ChangeHeld(const HeldRecord& record,
+                                   void (SharePartition::*change)(int64_t offset)) {
   if (record.queue == nullptr) {
     return MakeError(ErrorReason::kNotHeld,
                      "cannot acknowledge a record that no share consumer delivered");
@@ -27,9 +28,14 @@ absl::StatusOr<int32_t> Acknowledgements::Add(const HeldRecord& record) {
         fmt::format("{}-{}: offset {} was already acknowledged or released", *record.topic->name(),
                     record.queue->key.partition, record.offset));
   }
-  record.queue->records.Settle(record.offset);
-  held_.push_back(record);
+  (record.queue->records.*change)(record.offset);
   return *deliveries;
+}
+
+absl::StatusOr<int32_t> Acknowledgements::Add(const HeldRecord& record) {
+  absl::StatusOr<int32_t> deliveries = ChangeHeld(record, &SharePartition::Settle);
+  if (deliveries.ok()) held_.push_back(record);
+  return deliveries;
 }
 
 bool Acknowledgements::need_sync() const {
@@ -60,8 +66,12 @@ void Acknowledgements::Release(int64_t not_before_ms) {
   Return([=](SharePartition* records, int64_t offset) { records->Release(offset, not_before_ms); });
 }
 
-void Acknowledgements::GiveBack() {
-  Return([](SharePartition* records, int64_t offset) { records->UndoHold(offset); });
+void Acknowledgements::GiveBack(const LogMoment& now, absl::Duration delay) {
+  const int64_t delay_ms = ShareRetries{.backoff_ms = 0}.WaitMs(/*deliveries=*/1, delay);
+  Return([&](SharePartition* records, int64_t offset) {
+    records->UndoHold(offset);
+    if (delay_ms > 0) records->Postpone(offset, now, {.backoff_ms = delay_ms});
+  });
 }
 
 void Acknowledgements::Return(absl::FunctionRef<void(SharePartition*, int64_t offset)> change) {

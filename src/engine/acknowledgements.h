@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -22,6 +23,17 @@ struct HeldRecord {
   std::shared_ptr<ShareQueue> queue = {};
   int64_t offset = 0;
   ShareHolder holder = 0;
+};
+
+// Applies `change` to the record if it is held, and returns its delivery count. Fails with
+// FailedPrecondition (kNotHeld).
+absl::StatusOr<int32_t> ChangeHeld(const HeldRecord& record,
+                                   void (SharePartition::*change)(int64_t offset));
+
+// Why a job is dead-lettered.
+struct Rejection {
+  std::string_view reason = {};
+  std::string_view details = {};
 };
 
 // The held jobs that one write acknowledges. While this object exists, no other caller can
@@ -46,7 +58,8 @@ class Acknowledgements {
   // `not_before_ms`, which is measured by the log's own clock (see log_time.h).
   void Finish();
   void Release(int64_t not_before_ms);
-  void GiveBack();  // undoes the deliveries, which needs no write
+  // Undoes the deliveries, and makes the records deliverable `delay` after `now`.
+  void GiveBack(const LogMoment& now, absl::Duration delay);
 
  private:
   // Applies `change` to each record, forgets them, and wakes the workers.

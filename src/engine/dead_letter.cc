@@ -8,6 +8,7 @@ namespace eventlog::inline v1 {
 namespace {
 
 constexpr std::size_t kMaxReasonBytes = 4096;
+constexpr std::size_t kMaxDetailsBytes = 16 << 10;
 constexpr std::string_view kOfQueues = "__dlq.errors.";
 constexpr std::string_view kOfStreams = "__streams.errors.";
 
@@ -32,7 +33,7 @@ DeadLetter::DeadLetter(const RecordView& original, std::string_view group, int32
 }
 
 void DeadLetter::Add(std::string_view key, std::string_view value) {
-  headers_.Add(key, value.substr(0, kMaxReasonBytes));
+  headers_.Add(key, value.substr(0, key == kDetails ? kMaxDetailsBytes : kMaxReasonBytes));
   record_.headers = headers_.view();
 }
 

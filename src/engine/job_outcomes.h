@@ -62,6 +62,11 @@ std::string OriginalIdHeaderOf(std::string_view group);
 // Returns the ID of `record` as a job of `group`: its original ID if it was redriven.
 std::string JobIdOf(const TopicState& topic, std::string_view group, const RecordView& record);
 
+// Whether a job that was never delivered must wait for its timestamp.
+inline bool IsDelayed(const RecordView& job, absl::Time now) {
+  return job.timestamp() > now && !job.headers().Last(JobQueue::kImmediateHeader).has_value();
+}
+
 // Returns the key under which the outcome topic locates the newest record of a redriven job. The
 // value is a JobId with the offset from which to search, because the exact offset is unknown before
 // the write.

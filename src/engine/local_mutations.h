@@ -88,10 +88,13 @@ class LocalMutations {
     return log_.writes.queues->Release(job, retries, delay);
   }
   absl::Status Reject(const HeldRecord& job, const RecordView& record,
-                      std::string_view dead_letter_topic, std::string_view reason) const {
-    return log_.writes.queues->Reject(job, record, dead_letter_topic, reason);
+                      std::string_view dead_letter_topic, const Rejection& why) const {
+    return log_.writes.queues->Reject(job, record, dead_letter_topic, why);
   }
-  absl::Status GiveBack(const HeldRecord& job) const { return log_.writes.queues->GiveBack(job); }
+  absl::Status GiveBack(const HeldRecord& job, absl::Duration delay) const {
+    return log_.writes.queues->GiveBack(job, delay);
+  }
+  absl::Status Exempt(const HeldRecord& job) const { return log_.writes.queues->Exempt(job); }
   absl::StatusOr<std::vector<JobRange>> ListJobs(const JobQuery& query,
                                                  const TopicState& topic) const {
     return log_.writes.queues->ListJobs(query, topic, log_.role->CheckWritable().ok());

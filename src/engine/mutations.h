@@ -84,8 +84,9 @@ class Mutations {
   virtual absl::Status Release(const HeldRecord& job, const ShareRetries& retries,
                                absl::Duration delay) = 0;
   virtual absl::Status Reject(const HeldRecord& job, const RecordView& record,
-                              std::string_view dead_letter_topic, std::string_view reason) = 0;
-  virtual absl::Status GiveBack(const HeldRecord& job) = 0;
+                              std::string_view dead_letter_topic, const Rejection& why) = 0;
+  virtual absl::Status GiveBack(const HeldRecord& job, absl::Duration delay) = 0;
+  virtual absl::Status Exempt(const HeldRecord& job) = 0;
   // Like the methods of Queues. Only the owner knows which jobs are held.
   virtual absl::StatusOr<std::vector<JobRange>> ListJobs(const JobQuery& query,
                                                          const TopicState& topic) = 0;

@@ -9,12 +9,15 @@
 // `end` is exclusive. `deliveries` is the delivery count; a range with a positive count has a
 // single offset. 0: never delivered. -1: finished, and never delivered again. `not_before_ms` is
 // the log time from which the record may be redelivered. It is 0 for a record that was delivered
-// and not released, and negated for one that was lost with its worker's process.
+// and not released, and negated for one that was lost with its worker's process. -2 is like 0, for
+// a record that is exempt from isolation.
 //
 // A record of __share_group_state holds only the ranges that changed, and the checkpoint holds all
-// unfinished ranges. Records may be applied in any order, because conflicts are resolved by fixed
-// rules: a finished offset remains finished; otherwise the state with the higher delivery count is
-// kept; and for equal counts, the one with the greater absolute not_before_ms.
+// unfinished ranges. Records may be applied again, because conflicts are resolved by fixed rules: a
+// finished offset remains finished; otherwise the state with the higher delivery count is kept; and
+// for equal counts, the one with the greater absolute not_before_ms. The only change that lowers a
+// count has `deliveries` 0 and a positive not_before_ms N: it undoes delivery N of the offset
+// `begin`, if that is its latest. Readers that predate this change ignore it.
 #pragma once
 
 #include <cstdint>
@@ -40,6 +43,11 @@ struct ShareStateKey {
 // count is always a range of its own.
 struct ShareRange {
   static constexpr int32_t kFinished = -1;
+  static constexpr int64_t kExempt = -2;  // a value of not_before_ms
+
+  static ShareRange GivenBack(int64_t offset, int32_t delivery) {
+    return {offset, offset + 1, 0, delivery};
+  }
 
   int64_t begin = 0;
   int64_t end = 0;

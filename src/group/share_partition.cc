@@ -10,6 +10,9 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
+// The earliest end of a backoff. An earlier one would be stored like ShareRange::kExempt.
+constexpr int64_t kFirstRetryMs = 1 - ShareRange::kExempt;
+
 int64_t DueOf(const ShareRange& range) {
   return range.not_before_ms >= 0 ? range.not_before_ms
                                   : -std::max(range.not_before_ms, -kMaxOffset);
@@ -110,7 +113,8 @@ std::vector<ShareRange> SharePartition::ScheduleLost(const LogMoment& now,
       Wait(offset, deliveries, kDueNow);
       continue;
     }
-    Wait(offset, deliveries, std::max(now.log_ms + wait_ms, kDueNow), /*is_lost=*/true);
+    const bool is_lost = !in_flight_.at(offset).is_exempt;
+    Wait(offset, deliveries, std::max(now.log_ms + wait_ms, kFirstRetryMs), is_lost);
     changes.push_back(Stored(offset, in_flight_.at(offset)));
   }
   return changes;
@@ -133,8 +137,10 @@ void SharePartition::Claim(int64_t offset, ShareHolder holder, int32_t deliverie
   Record* const record = Find(offset);
   if (record == nullptr || record->phase != Phase::kWaits || record->deliveries != deliveries)
     return;
+  const bool is_exempt = record->is_exempt;
   Hold(offset, holder, deliveries, process);
   record->is_lost = false;
+  record->is_exempt = is_exempt;
 }
 
 void SharePartition::Delay(int64_t offset, int64_t timestamp_ms) {
@@ -221,10 +227,12 @@ void SharePartition::DropAllOf(WorkerProcessId process) {
   }
 }
 
+void SharePartition::Exempt(int64_t offset) {
+  if (Record* const record = Find(offset)) record->is_exempt = true;
+}
+
 void SharePartition::Lose(int64_t offset, ShareHolder holder) {
-  if (const Record* const record = Abandon(offset, holder)) {
-    Wait(offset, record->deliveries, 0, /*is_lost=*/true);
-  }
+  if (const Record* const record = Abandon(offset, holder)) PutBack(Stored(offset, *record));
 }
 
 // --- queries
@@ -311,7 +319,9 @@ std::optional<ShareRange> SharePartition::Withdraw(int64_t offset, ShareHolder h
 
 void SharePartition::PutBack(const ShareRange& previous) {
   const bool is_lost = previous.deliveries > 0 && previous.not_before_ms <= 0;
-  Wait(previous.begin, previous.deliveries, DueOf(previous), is_lost);
+  const bool is_exempt = previous.not_before_ms == ShareRange::kExempt;
+  Wait(previous.begin, previous.deliveries, is_exempt ? 0 : DueOf(previous), is_lost);
+  in_flight_.at(previous.begin).is_exempt = is_exempt;
 }
 
 // --- the stored state
@@ -319,6 +329,7 @@ void SharePartition::PutBack(const ShareRange& previous) {
 void SharePartition::Apply(const std::vector<ShareRange>& changes) {
   for (const ShareRange& change : changes) {
     if (change.deliveries > 0) ApplyDelivery(change);
+    if (change.deliveries == 0) ApplyGiveBack(change);
     if (change.deliveries != ShareRange::kFinished) continue;
     Touch(change.begin, change.end);
     for (auto record = in_flight_.lower_bound(change.begin);
@@ -333,13 +344,22 @@ void SharePartition::ApplyDelivery(const ShareRange& delivery) {
   if (!Touch(offset, offset + 1)) {
     const auto found = in_flight_.find(offset);
     if (found == in_flight_.end() || found->second.phase != Phase::kWaits) return;
-    const Record& known = found->second;
-    if (std::pair(known.deliveries, known.due_ms) >
+    const ShareRange known = Stored(offset, found->second);
+    if (std::pair(known.deliveries, DueOf(known)) >
         std::pair(delivery.deliveries, DueOf(delivery))) {
       return;
     }
   }
   PutBack(delivery);
+}
+
+void SharePartition::ApplyGiveBack(const ShareRange& change) {
+  Record* const record = Find(change.begin);
+  if (record == nullptr || record->phase != Phase::kWaits || record->deliveries == 0 ||
+      record->deliveries != change.not_before_ms) {
+    return;
+  }
+  Wait(change.begin, record->deliveries - 1, record->deliveries == 1 ? 0 : kDueNow);
 }
 
 template <typename Visit>
@@ -391,7 +411,9 @@ std::vector<JobRange> SharePartition::List(int64_t begin, int64_t end, std::size
 // A delayed record is stored as untouched. When it is read again, its timestamp delays it again.
 ShareRange SharePartition::Stored(int64_t offset, const Record& record) {
   int64_t not_before_ms = 0;
-  if (record.deliveries > 0 && !IsTaken(record)) {
+  if (record.is_exempt) {
+    not_before_ms = ShareRange::kExempt;
+  } else if (record.deliveries > 0 && !IsTaken(record)) {
     const int64_t due_ms = record.phase == Phase::kWaits ? record.due_ms : 0;
     not_before_ms = record.is_lost ? -due_ms : std::max(due_ms, kDueNow);
   }
@@ -441,6 +463,7 @@ void SharePartition::KeepHolders(const SharePartition& before) {
     if (!IsUnread(offset) && !in_flight_.contains(offset)) continue;
     Hold(offset, record.holder, record.deliveries, record.process);
     in_flight_.at(offset).is_lost = record.is_lost;
+    in_flight_.at(offset).is_exempt = record.is_exempt;
   }
 }
 

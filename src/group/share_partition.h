@@ -117,6 +117,8 @@ class SharePartition {
   bool Drop(int64_t offset, ShareHolder holder, const ShareRetries& retries);
   // Drops all records that the process holds, without a backoff.
   void DropAllOf(WorkerProcessId process);
+  // Makes a held record an ordinary retry if it is lost during this delivery.
+  void Exempt(int64_t offset);
   // Like Drop, but the holder's process has ended.
   void Lose(int64_t offset, ShareHolder holder);
 
@@ -128,9 +130,8 @@ class SharePartition {
   void PutBack(const ShareRange& previous);
 
   // --- the stored state
-  // Applies the changes from one record of __share_group_state. They may be applied in any order
-  // and more than once: a finished job remains finished, and otherwise the highest delivery count
-  // wins.
+  // Applies the changes from one record of __share_group_state. They may be applied more than
+  // once; format/share_state.h has the rules.
   void Apply(const std::vector<ShareRange>& changes);
   // Returns all unfinished ranges, in offset order.
   std::vector<ShareRange> Unfinished() const;
@@ -164,6 +165,7 @@ class SharePartition {
     // kWaits: the due time, which is 0 for a lost record until ScheduleLost. kDropped: the length
     // of the backoff.
     int64_t due_ms = 0;
+    bool is_exempt = false;  // from Exempt until its backoff starts
   };
   using Records = std::map<int64_t, Record>;
   using Queue = std::set<std::pair<int64_t, int64_t>>;  // due_ms and offset
@@ -202,6 +204,7 @@ class SharePartition {
   Record* Abandon(int64_t offset, ShareHolder holder);
   Records::iterator Erase(Records::iterator record);
   void ApplyDelivery(const ShareRange& delivery);
+  void ApplyGiveBack(const ShareRange& change);
 
   std::map<int64_t, int64_t> untouched_;  // maps the end of each range to its begin
   Records in_flight_;

@@ -439,22 +439,34 @@ absl::Status RemoteOwner::Release(const HeldRecord& job, const ShareRetries& ret
 
 // The owner reads the record from the log.
 absl::Status RemoteOwner::Reject(const HeldRecord& job, const RecordView& /*record*/,
-                                 std::string_view dead_letter_topic, std::string_view reason) {
+                                 std::string_view dead_letter_topic, const Rejection& why) {
   EVENTLOG_ASSIGN_OR_RETURN(const JobRef ref, RefOf(job));
-  EVENTLOG_RETURN_IF_ERROR(
-      Change(RejectJob{ref, std::string(dead_letter_topic), std::string(reason)}).status());
-  consumers_->jobs()->Forget(ref);
-  return absl::OkStatus();
+  RejectJob request = {ref, std::string(dead_letter_topic), std::string(why.reason)};
+  if (!why.details.empty()) request.details.emplace(why.details);
+  absl::Status rejected = Change(request).status();
+  if (absl::IsUnimplemented(rejected) && request.details.has_value()) {  // an earlier release
+    request.details.reset();
+    rejected = Change(request).status();
+  }
+  if (rejected.ok()) consumers_->jobs()->Forget(ref);
+  return rejected;
 }
 
-absl::Status RemoteOwner::GiveBack(const HeldRecord& job) {
+absl::Status RemoteOwner::GiveBack(const HeldRecord& job, absl::Duration delay) {
   EVENTLOG_ASSIGN_OR_RETURN(const JobRef ref, RefOf(job));
-  const absl::Status given = Change(GiveBackJob{ref}).status();
-  // An owner of an earlier release counts every delivery.
-  if (absl::IsUnimplemented(given)) return Release(job, {.backoff_ms = 0}, absl::ZeroDuration());
-  EVENTLOG_RETURN_IF_ERROR(given);
-  consumers_->jobs()->Forget(ref);
-  return absl::OkStatus();
+  GiveBackJob request = {ref};
+  if (delay > absl::ZeroDuration()) request.delay.emplace(delay);
+  const absl::Status given = Change(request).status();
+  // An owner of an earlier release counts the delivery.
+  if (absl::IsUnimplemented(given)) return Release(job, {.backoff_ms = 0}, delay);
+  if (given.ok()) consumers_->jobs()->Forget(ref);
+  return given;
+}
+
+absl::Status RemoteOwner::Exempt(const HeldRecord& job) {
+  EVENTLOG_ASSIGN_OR_RETURN(const JobRef ref, RefOf(job));
+  const absl::Status exempted = Change(ExemptJob{ref}).status();
+  return absl::IsUnimplemented(exempted) ? absl::OkStatus() : exempted;
 }
 
 absl::StatusOr<std::vector<JobRange>> RemoteOwner::ListJobs(const JobQuery& query,

@@ -60,8 +60,9 @@ class RemoteOwner final : public OwnerClient {
   absl::Status Release(const HeldRecord& job, const ShareRetries& retries,
                        absl::Duration delay) override;
   absl::Status Reject(const HeldRecord& job, const RecordView& record,
-                      std::string_view dead_letter_topic, std::string_view reason) override;
-  absl::Status GiveBack(const HeldRecord& job) override;
+                      std::string_view dead_letter_topic, const Rejection& why) override;
+  absl::Status GiveBack(const HeldRecord& job, absl::Duration delay) override;
+  absl::Status Exempt(const HeldRecord& job) override;
   absl::StatusOr<std::vector<JobRange>> ListJobs(const JobQuery& query,
                                                  const TopicState& topic) override;
   absl::StatusOr<int64_t> CancelJobs(std::string_view group,

@@ -73,6 +73,8 @@ class AdminRequestVisitor {
     return engine_->groups()->DeleteGroup(request.group, receipt_);
   }
   absl::Status operator()(const DescribeGroup& request) {
+    // A failed log can still describe the commits that it has applied.
+    static_cast<void>(engine_->groups()->AwaitCommits());
     EVENTLOG_ASSIGN_OR_RETURN(response_->group, engine_->groups()->Describe(request.group));
     return absl::OkStatus();
   }
@@ -89,12 +91,16 @@ class AdminRequestVisitor {
   }
   absl::Status operator()(const RejectJob& request) {
     EVENTLOG_ASSIGN_OR_RETURN(const HeldRecord job, FindJob(request.job, engine_));
-    return WriteDeadLetter(engine_->queues(), job, request.dead_letter_topic, request.reason,
-                           receipt_);
+    return WriteDeadLetter(engine_->queues(), job, request.dead_letter_topic,
+                           {request.reason, request.details.value_or("")}, receipt_);
   }
   absl::Status operator()(const GiveBackJob& request) {
     EVENTLOG_ASSIGN_OR_RETURN(const HeldRecord job, FindJob(request.job, engine_));
-    return engine_->queues()->GiveBack(job);
+    return engine_->queues()->GiveBack(job, request.delay.value_or(absl::ZeroDuration()));
+  }
+  absl::Status operator()(const ExemptJob& request) {
+    EVENTLOG_ASSIGN_OR_RETURN(const HeldRecord job, FindJob(request.job, engine_));
+    return engine_->queues()->Exempt(job);
   }
   absl::Status operator()(const ListJobs& request) {
     EVENTLOG_ASSIGN_OR_RETURN(const auto topic,

@@ -98,8 +98,11 @@ auto FieldsOf(Wire, RunMaintenance& m) { return std::tie(m.budget); }
 auto FieldsOf(Wire, ReopenLog&) { return std::tie(); }
 auto FieldsOf(Wire, TakeJobs& m) { return std::tie(m.consumer, m.number); }
 auto FieldsOf(Wire, ReleaseJob& m) { return std::tie(m.job, m.retries, m.delay); }
-auto FieldsOf(Wire, RejectJob& m) { return std::tie(m.job, m.dead_letter_topic, m.reason); }
-auto FieldsOf(Wire, GiveBackJob& m) { return std::tie(m.job); }
+auto FieldsOf(Wire, RejectJob& m) {
+  return std::tie(m.job, m.dead_letter_topic, m.reason, m.details);
+}
+auto FieldsOf(Wire, GiveBackJob& m) { return std::tie(m.job, m.delay); }
+auto FieldsOf(Wire, ExemptJob& m) { return std::tie(m.job); }
 auto FieldsOf(Wire, ListJobs& m) { return std::tie(m.topic, m.query); }
 auto FieldsOf(Wire, CancelJobs& m) { return std::tie(m.group, m.topic, m.partition, m.jobs); }
 auto FieldsOf(Wire, EraseRecords& m) { return std::tie(m.topic, m.offsets); }

@@ -46,7 +46,9 @@ enum class Revision {
   // The owner states its revision in the response to a LineHello, because released guests reject a
   // longer Greeting. It knows WriteElements::members.
   kFencing = 2,
-  kCurrent = kFencing,
+  // It knows ExemptJob, and the extensions of RejectJob and GiveBackJob.
+  kDeployments = 3,
+  kCurrent = kDeployments,
 };
 
 // A trailing field of a message, which is encoded only if it is set. A guest must not set it for an
@@ -266,8 +268,13 @@ struct RejectJob {
   JobRef job = {};
   std::string dead_letter_topic = {};
   std::string reason = {};
+  Extension<std::string> details = {};
 };
 struct GiveBackJob {
+  JobRef job = {};
+  Extension<absl::Duration> delay = {};
+};
+struct ExemptJob {
   JobRef job = {};
 };
 struct ListJobs {
@@ -287,7 +294,7 @@ struct EraseRecords {
 using Request = std::variant<AppendRecords, WriteElements, CountStored, OpenTopic, AlterTopic,
                              DeleteTopic, DeleteRecords, CompactTopic, AlterOffsets, DeleteGroup,
                              DescribeGroup, RunMaintenance, ReopenLog, TakeJobs, ReleaseJob,
-                             RejectJob, GiveBackJob, ListJobs, CancelJobs, EraseRecords>;
+                             RejectJob, GiveBackJob, ListJobs, CancelJobs, EraseRecords, ExemptJob>;
 
 // The response to a Request. The offsets of appended records are in the connection's ReceiptPage.
 struct Response {

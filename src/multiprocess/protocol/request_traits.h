@@ -29,10 +29,17 @@ struct TraitsOfRequest {
   // It moves to its own thread if it must write a dead letter.
   RequestTraits operator()(const TakeJobs&) const { return {Execution::kImmediate, true}; }
   RequestTraits operator()(const ReleaseJob&) const { return {Execution::kImmediate}; }
-  RequestTraits operator()(const GiveBackJob&) const {
-    return {Execution::kImmediate, false, Revision::kChangeTable};
+  RequestTraits operator()(const GiveBackJob& request) const {
+    return {Execution::kImmediate, false,
+            request.delay.has_value() ? Revision::kDeployments : Revision::kChangeTable};
   }
-  RequestTraits operator()(const RejectJob&) const { return {Execution::kOwnThread}; }
+  RequestTraits operator()(const ExemptJob&) const {
+    return {Execution::kImmediate, false, Revision::kDeployments};
+  }
+  RequestTraits operator()(const RejectJob& request) const {
+    return {Execution::kOwnThread, false,
+            request.details.has_value() ? Revision::kDeployments : Revision::kFirst};
+  }
   RequestTraits operator()(const ListJobs&) const {
     return {Execution::kOwnThread, false, Revision::kChangeTable};
   }

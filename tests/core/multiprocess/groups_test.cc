@@ -2,7 +2,11 @@
 #include <string>
 #include <vector>
 
+#include "client/handle_access.h"
 #include "core/multiprocess/processes.h"
+#include "engine/engine.h"
+#include "engine/offset_records.h"
+#include "engine/topic_state.h"
 
 namespace eventlog::test {
 namespace {
@@ -204,6 +208,23 @@ TEST_CASE("workers in two processes accept, release, reject and drop jobs", "[sh
   CHECK(Must(two.other.CommittedOffsets("w")).at(0).offset == 2);
   CheckError(two.log.NewConsumer({.group = "w", .topics = {"t"}}).status(),
              ErrorReason::kInconsistentGroupProtocol);
+}
+
+TEST_CASE("DescribeGroup in a guest includes every commit that CommittedOffsets has returned",
+          "[shared]") {
+  const SharedLogDir place;
+  Log owner = place.Open();
+  const Log guest = place.Open();
+  Must(owner.OpenTopic("t"));
+  Must(owner.AlterOffsets("g", {{"t", 0, 0}}));
+  // The owner's thread has written the next commit, and is suspended before it applies it.
+  const auto& engine = internal::HandleAccess::State(owner);
+  internal::OffsetRecords commit;
+  Must(commit.Add({"g", {{"t", 0, 7}}}, /*now_ms=*/0, engine->options()));
+  std::vector parts = {commit.PartFor(Must(engine->groups()->OpenTopic())->partition(0))};
+  Must(engine->appender().WriteParts(&parts, engine->log_time().Now(), /*sync=*/true));
+  REQUIRE(Must(guest.CommittedOffsets("g")).at(0).offset == 7);
+  CHECK(Must(guest.DescribeGroup("g")).partitions.at(0).committed.offset == 7);
 }
 
 }  // namespace

@@ -104,6 +104,8 @@ std::vector<std::pair<std::string, Call>> Writers() {
            }},
           {"ShareConsumer::Accept", [](Handles* h) { return h->queue.Accept(h->job[0]); }},
           {"ShareConsumer::Release", [](Handles* h) { return h->queue.Release(h->job[0]); }},
+          {"ShareConsumer::ExemptFromIsolation",
+           [](Handles* h) { return h->queue.ExemptFromIsolation(h->job[0]); }},
           {"ShareConsumer::Reject", [](Handles* h) { return h->queue.Reject(h->job[0], "bad"); }}};
 }
 

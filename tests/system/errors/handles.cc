@@ -78,6 +78,7 @@ MethodResults CallEverything(Handles* handles) {
           {"ShareConsumer::Accept", handles->queue.Accept(job)},
           {"ShareConsumer::Release", handles->queue.Release(job)},
           {"ShareConsumer::GiveBack", handles->queue.GiveBack(job)},
+          {"ShareConsumer::ExemptFromIsolation", handles->queue.ExemptFromIsolation(job)},
           {"ShareConsumer::Reject", handles->queue.Reject(job, "bad")},
           {"Producer::Send", handles->producer.Send(topic, {.value = "v"})},
           {"Producer::Flush", handles->producer.Flush()}};

@@ -288,6 +288,8 @@ void ExpectOfQueues(ObservedErrors* errors) {
     errors->Expect("ShareConsumer::Accept", Reason::kNotHeld, queue.Accept(done[0]));
     errors->Expect("ShareConsumer::Release", Reason::kNotHeld, queue.Release(done[0]));
     errors->Expect("ShareConsumer::GiveBack", Reason::kNotHeld, queue.GiveBack(done[0]));
+    errors->Expect("ShareConsumer::ExemptFromIsolation", Reason::kNotHeld,
+                   queue.ExemptFromIsolation(done[0]));
     errors->Expect("ShareConsumer::Reject", Reason::kNotHeld, queue.Reject(done[0], "bad"));
     errors->Expect("Log::Write", Reason::kNotHeld, log.Write(WriteBatch().Accept(done[0])));
     errors->Expect("ShareConsumer::Reject", Reason::kInvalidOption, queue.Reject(job[0], "bad"));
@@ -295,6 +297,8 @@ void ExpectOfQueues(ObservedErrors* errors) {
     errors->Expect("ShareConsumer::Accept", Reason::kUnknownTopic, queue.Accept(job[0]));
     errors->Expect("ShareConsumer::Release", Reason::kUnknownTopic, queue.Release(job[0]));
     errors->Expect("ShareConsumer::GiveBack", Reason::kUnknownTopic, queue.GiveBack(job[0]));
+    errors->Expect("ShareConsumer::ExemptFromIsolation", Reason::kUnknownTopic,
+                   queue.ExemptFromIsolation(job[0]));
     errors->Expect("ShareConsumer::Reject", Reason::kUnknownTopic, queue.Reject(job[0], "bad"));
     errors->Expect("ShareConsumer::Poll", Reason::kUnknownTopic,
                    queue.Poll(absl::ZeroDuration(), &job));

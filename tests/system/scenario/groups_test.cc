@@ -259,9 +259,9 @@ TEST_CASE("a group with kLatest reset reads added partitions from their first re
       return absl::OkStatus();
     }
     joined = true;
-    Consumer meanwhile = join("meanwhile");
-    REQUIRE(meanwhile.Commit().ok());
-    REQUIRE(meanwhile.Close().ok());  // inside a call of the log, the destructor does nothing
+    Consumer concurrent = join("concurrent");
+    REQUIRE(concurrent.Commit().ok());
+    REQUIRE(concurrent.Close().ok());  // inside a call of the log, the destructor does nothing
     return absl::OkStatus();
   });
   REQUIRE(log.AlterTopic("t", {.partitions = 2}).ok());
@@ -270,7 +270,7 @@ TEST_CASE("a group with kLatest reset reads added partitions from their first re
   REQUIRE(before.Commit().ok());
   REQUIRE(before.Close().ok());
   REQUIRE(topic.Append({.value = "new", .partition = 1}).ok());
-  for (const char* const group : {"before", "meanwhile"}) {
+  for (const char* const group : {"before", "concurrent"}) {
     Consumer back = join(group);
     ConsumerRecords records;
     REQUIRE(Poll(&back, &records).ok());

@@ -398,5 +398,94 @@ TEST_CASE("retention reports each unfinished job that it deletes", "[scenario]")
   CHECK(ReasonOf(jobs.queue.Describe(id).status()) == ErrorReason::kUnknownJob);
 }
 
+TEST_CASE("a job that is given back with a delay blocks no other job", "[scenario]") {
+  Jobs jobs(AnyWorld());
+  jobs.Put("unknown");
+  jobs.Put("known");
+  jobs.StartWorker();
+  ConsumerRecords job;
+  REQUIRE(jobs.Take(&job) == "unknown");
+  REQUIRE(jobs.worker.GiveBack(job[0], absl::Seconds(10)).ok());
+  REQUIRE(jobs.Take(&job) == "known");
+  REQUIRE(jobs.worker.Accept(job[0]).ok());
+  jobs.clock.Advance(absl::Seconds(9));
+  CHECK(jobs.Take(&job) == "");
+  jobs.clock.Advance(absl::Seconds(1));
+  REQUIRE(jobs.Take(&job) == "unknown");
+  CHECK(job[0].delivery_count() == 1);
+}
+
+TEST_CASE("a job with the immediate header is due regardless of its timestamp", "[scenario]") {
+  Jobs jobs(AnyWorld());
+  REQUIRE(jobs.topic
+              .Append({.value = "now",
+                       .headers = {{JobQueue::kImmediateHeader, ""}},
+                       .timestamp = jobs.clock.Now() + absl::Hours(1)})
+              .ok());
+  CHECK(*jobs.queue.Count() == JobCounts{.waiting = 1});
+  jobs.StartWorker();
+  ConsumerRecords job;
+  CHECK(jobs.Take(&job) == "now");
+}
+
+std::vector<std::string> DeadValues(const DeadJobs& dead, std::size_t limit = 100,
+                                    std::string_view after = "") {
+  std::vector<std::string> values;
+  const std::vector<DeadJob> page = dead.List(limit, after).value();
+  for (const DeadJob& job : page) values.push_back(*job.letter.value);
+  return values;
+}
+
+TEST_CASE("dead jobs can be listed, retried and discarded one by one", "[scenario]") {
+  using Values = std::vector<std::string>;
+  Jobs jobs(AnyWorld());
+  if (GENERATE(false, true)) jobs.RecordOutcomes();
+  const DeadJobs dead(&jobs.log, {.group = "w"});
+  CHECK(*dead.Count() == 0);
+  Values ids;
+  for (const char* const value : {"a", "b", "c", "d"}) ids.push_back(jobs.Put(value));
+  jobs.StartWorker();
+  ConsumerRecords job;
+  while (!jobs.Take(&job).empty()) REQUIRE(jobs.worker.Reject(job[0], "bad", "trace").ok());
+  const DeadJob found = dead.Find(ids[1]).value();
+  CHECK((found.job.id == ids[1] && found.job.offset == 1 && found.job.delivery_count == 1));
+  CHECK((found.topic == "jobs" && found.job.outcome == "bad" && found.details == "trace"));
+  CHECK(DeadValues(dead, 2, ids[0]) == Values{"b", "c"});
+
+  CHECK(ReasonOf(dead.Retry({ids[1], "unknown"})) == ErrorReason::kUnknownJob);
+  REQUIRE(dead.Retry({ids[1]}).ok());
+  CHECK(ReasonOf(dead.Retry({ids[1]})) == ErrorReason::kUnknownJob);
+  REQUIRE(dead.Discard({ids[2]}).ok());
+  REQUIRE(jobs.Take(&job) == "b");
+  CHECK_FALSE(job[0].headers().Last(DeadLetter::kDetails).has_value());
+  REQUIRE(jobs.worker.Accept(job[0]).ok());
+  CHECK(DeadValues(dead) == Values{"a", "d"});
+  CHECK(DeadValues(dead, 1, ids[1]) == Values{"d"});
+  if (GENERATE(false, true)) {
+    CHECK(jobs.RedriveAll() == 2);
+  } else {
+    REQUIRE(dead.Discard({ids[0]}).ok());
+    CHECK(ReadTopic(&jobs.log, "w.dead-letters").size() == 1);
+    CHECK(DeadValues(dead, 1, ids[1]) == Values{"d"});
+    CHECK(*dead.Purge() == 1);
+    CHECK(jobs.Take(&job) == "");
+  }
+  CHECK(ReadTopic(&jobs.log, "w.dead-letters").empty());
+  CHECK(ReadTopic(&jobs.log, "w.dead-letters.removed").empty());
+}
+
+TEST_CASE("a dead job whose own record is deleted can still be retried", "[scenario]") {
+  Jobs jobs(AnyWorld());
+  jobs.Put("old");
+  jobs.StartWorker();
+  jobs.RejectAll();
+  REQUIRE(jobs.topic.DeleteRecords(0, 1).ok());
+  CHECK(*DeadJobs(&jobs.log, {.group = "w", .topic = "another"}).Count() == 0);
+  const DeadJobs dead(&jobs.log, {.group = "w", .topic = "jobs"});
+  REQUIRE(dead.Retry({dead.List().value().at(0).job.id}).ok());
+  ConsumerRecords job;
+  CHECK(jobs.Take(&job) == "old");
+}
+
 }  // namespace
 }  // namespace eventlog::test

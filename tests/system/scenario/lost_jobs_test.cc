@@ -1,6 +1,7 @@
 // Tests of jobs that are lost with their worker's process: their backoff, and their isolation.
 #include <poll.h>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -19,13 +20,17 @@ struct Workers {
   explicit Workers(int32_t its_limit = 20) : limit(its_limit) {}
 
   // Appends the jobs, and lets another process exit while it holds them.
-  void Lose(const std::vector<std::string>& values) {
+  void Lose(const std::vector<std::string>& values,
+            const std::function<absl::Status(const RecordView&)>& before_exit = {}) {
     const std::string report = ReportOfChild([&]() -> std::string {
       Open();
       for (const std::string& value : values) Put("jobs", value);
       static std::vector<ConsumerRecords> held(values.size());
       for (ConsumerRecords& job : held) {
         if (!jobs.Poll(absl::ZeroDuration(), &job).ok() || job.empty()) return "no job";
+      }
+      for (const ConsumerRecords& job : held) {
+        if (before_exit && !before_exit(job[0]).ok()) return "before_exit has failed";
       }
       return "";
     });
@@ -222,6 +227,29 @@ TEST_CASE("a lost job that is given back stays isolated", "[scenario]") {
   REQUIRE(Take(&w.jobs, &job) == "lost");
   CHECK(job[0].delivery_count() == 2);
   CHECK(Take(&w.jobs, &next) == "");
+}
+
+TEST_CASE("lost jobs that were exempt from isolation run concurrently", "[scenario]") {
+  Workers w;
+  w.Lose({"a", "b"}, [&](const RecordView& job) { return w.jobs.ExemptFromIsolation(job); });
+  if (GENERATE(false, true)) {  // the checkpoint stores the exemption
+    w.Close();
+    w.Open();
+  }
+  w.MakeDue();
+  ConsumerRecords first;
+  ConsumerRecords second;
+  REQUIRE(Take(&w.jobs, &first) == "a");
+  REQUIRE(Take(&w.jobs, &second) == "b");
+  CHECK(second[0].delivery_count() == 2);
+}
+
+TEST_CASE("a job that was given back uses no attempt if its process then dies", "[scenario]") {
+  Workers w(/*its_limit=*/1);
+  w.Lose({"a"}, [&](const RecordView& job) { return w.jobs.GiveBack(job, absl::Hours(1)); });
+  ConsumerRecords job;
+  REQUIRE(Take(&w.jobs, &job) == "a");
+  CHECK(job[0].delivery_count() == 1);
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ absl::Status CheckOutboxOptions(const SqliteOutboxOptions& options) {
 // Compares the stored position with the database, so that Open reports a mismatch.
 absl::Status CheckDatabase(internal::SharedLog* log, const SqliteOutboxOptions& options,
                            SourceTask* source) {
-  // Hold the name meanwhile. A running relay would advance both, which looks like a restore.
+  // Hold the name while comparing. A running relay would advance both, which looks like a restore.
   absl::StatusOr<Consumer> name = (*log)->NewConsumer({.group = options.name});
   const bool is_standby = options.standby && ReasonOf(name.status()) == ErrorReason::kGroupActive;
   if (!is_standby) EVENTLOG_RETURN_IF_ERROR(name.status());

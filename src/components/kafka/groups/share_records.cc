@@ -196,7 +196,7 @@ std::vector<ErrorCode> ShareRecords::Settle(const std::vector<Settled>& partitio
       if (!status.ok()) break;
       status = internal::WriteDeadLetter(
           engine_->queues(), {partition.of.topic, partition.of.queue, offset, partition.holder},
-          DeadLetterTopicFor(partition.of.queue->key.group), "rejected by a client");
+          DeadLetterTopicFor(partition.of.queue->key.group), {"rejected by a client"});
     }
     codes[i] = CodeOfChange(status, engine_);
   }

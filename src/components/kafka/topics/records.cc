@@ -84,7 +84,7 @@ ErrorCode TakeBatch(const TopicState& topic, int32_t partition, std::string_view
   ErrorCode code =
       DecodeClientBatch(sent, static_cast<std::size_t>(most), now_ms, batch, &refusal->why);
   if (code != ErrorCode::kNone) return code;
-  // Guests may link only the core. LZ4 is no option either, because some Kafka clients lack it.
+  // Guests may link only the core. Do not use LZ4 either, because some Kafka clients lack it.
   if (topic.engine()->options().shared) RemoveForeignCodec(batch);
   // As in Kafka, a record without a key is invalid in a compacted topic. Record sizes are not
   // checked: max.message.bytes applies to the compressed batch, so its records may exceed the
