@@ -100,6 +100,20 @@ absl::StatusOr<int> RunQueueJob(const JobCommand& command, Output* output);
 absl::StatusOr<int> RunQueueCancel(const JobCommand& command, Output* output);
 absl::StatusOr<int> RunQueuePurge(const JobCommand& command, Output* output);
 
+struct DeadJobCommand {
+  std::string directory = {};
+  std::string queue = {};
+  std::string from = {};  // dead-letter topic; empty: "<queue>.dead-letters"
+  std::vector<std::string> ids = {};
+  int32_t limit = 100;  // this and the next one are for `dead` without IDs
+  std::string after = {};
+  bool all = false;  // for `discard`
+  bool json = false;
+};
+absl::StatusOr<int> RunQueueDead(const DeadJobCommand& command, Output* output);
+absl::StatusOr<int> RunQueueRetry(const DeadJobCommand& command, Output* output);
+absl::StatusOr<int> RunQueueDiscard(const DeadJobCommand& command, Output* output);
+
 struct StatsCommand {
   std::string directory = {};
   bool json = false;

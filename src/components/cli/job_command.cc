@@ -5,10 +5,10 @@
 #include <set>
 #include <utility>
 
-#include "base/did_you_mean.h"
 #include "base/error.h"
 #include "cli/commands.h"
 #include "cli/open_log.h"
+#include "cli/queue_name.h"
 #include "cli/result.h"
 #include "cli/table.h"
 #include "cli/unknown_name.h"
@@ -16,7 +16,6 @@
 #include "eventlog/log.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
-#include "inspect/stored_log.h"
 #include "text/record_json.h"
 #include "text/time_text.h"
 
@@ -32,18 +31,11 @@ struct OpenedJobs {
 // Returns the topic of --topic, or else all topics in which the queue has state.
 absl::StatusOr<std::set<std::string>> TopicsOfQueue(const JobCommand& command) {
   if (!command.topic.empty()) return std::set<std::string>{command.topic};
-  EVENTLOG_ASSIGN_OR_RETURN(const inspect::StoredLog log,
-                            inspect::StoredLog::Read(FileSystem::Posix(), command.directory));
-  EVENTLOG_ASSIGN_OR_RETURN(const auto queues, log.ReadQueues());
-  const auto found = queues.find(command.queue);
-  if (found == queues.end()) {
-    return internal::MakeError(
-        ErrorReason::kUnknownGroup,
-        fmt::format("unknown queue {} (pass --topic if no worker has used it yet){}", command.queue,
-                    internal::DidYouMean(command.queue, NamesOf(queues))));
-  }
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const auto states,
+      ReadQueue(command.directory, command.queue, " (pass --topic if no worker has used it yet)"));
   std::set<std::string> topics;
-  for (const auto& state : found->second) topics.insert(state.topic);
+  for (const auto& state : states) topics.insert(state.topic);
   return topics;
 }
 

@@ -1,12 +1,12 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/did_you_mean.h"
-#include "base/error.h"
 #include "cli/commands.h"
 #include "cli/open_log.h"
+#include "cli/queue_name.h"
 #include "cli/result.h"
 #include "cli/table.h"
+#include "eventlog/dead_jobs.h"
 #include "eventlog/dead_letter.h"
 #include "eventlog/log.h"
 #include "eventlog/redrive.h"
@@ -19,9 +19,14 @@ namespace {
 
 using inspect::StoredLog;
 
-absl::StatusOr<int64_t> CountDeadLetters(const StoredLog& log, const std::string& queue) {
+absl::StatusOr<int64_t> CountDeadLetters(const StoredLog& log, const std::string& directory,
+                                         const std::string& queue) {
   const auto topic = log.FindTopic(DeadLetter::TopicOf(queue));
   if (!topic.ok()) return 0;
+  if (log.FindTopic(DeadJobs::RemovalsTopicOf(DeadLetter::TopicOf(queue))).ok()) {
+    EVENTLOG_ASSIGN_OR_RETURN(Log opened, OpenToRead(directory, /*follows=*/false));
+    return DeadJobs(&opened, {.group = queue}).Count();
+  }
   int64_t records = 0;
   for (int32_t i = 0; i < (*topic)->partitions; ++i) {
     EVENTLOG_ASSIGN_OR_RETURN(const inspect::StoredPartition partition,
@@ -31,16 +36,10 @@ absl::StatusOr<int64_t> CountDeadLetters(const StoredLog& log, const std::string
   return records;
 }
 
-absl::StatusOr<StoredLog::Queues> ReadQueues(const StoredLog& log, const std::string& queue) {
-  EVENTLOG_ASSIGN_OR_RETURN(StoredLog::Queues queues, log.ReadQueues());
-  if (queue.empty()) return queues;
-  const auto found = queues.find(queue);
-  if (found == queues.end()) {
-    return internal::MakeError(
-        ErrorReason::kUnknownGroup,
-        fmt::format("unknown queue {}{}", queue, internal::DidYouMean(queue, NamesOf(queues))));
-  }
-  return StoredLog::Queues{*found};
+absl::StatusOr<StoredLog::Queues> ReadQueues(const StoredLog& log, const QueueCommand& command) {
+  if (command.queue.empty()) return log.ReadQueues();
+  EVENTLOG_ASSIGN_OR_RETURN(auto states, ReadQueue(command.directory, command.queue));
+  return StoredLog::Queues{{command.queue, std::move(states)}};
 }
 
 std::string PlainText(const std::string& queue, const std::vector<StoredLog::QueueState>& states,
@@ -96,10 +95,11 @@ absl::StatusOr<int> RunQueueList(const QueueCommand& command, Output* output) {
 absl::StatusOr<int> RunQueueDescribe(const QueueCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const StoredLog log,
                             StoredLog::Read(FileSystem::Posix(), command.directory));
-  EVENTLOG_ASSIGN_OR_RETURN(const auto queues, ReadQueues(log, command.queue));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto queues, ReadQueues(log, command));
   nlohmann::ordered_json all = nlohmann::ordered_json::array();
   for (const auto& [queue, states] : queues) {
-    EVENTLOG_ASSIGN_OR_RETURN(const int64_t dead_letters, CountDeadLetters(log, queue));
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t dead_letters,
+                              CountDeadLetters(log, command.directory, queue));
     if (command.json) {
       all.push_back(JsonOf(queue, states, dead_letters));
     } else {
@@ -112,9 +112,7 @@ absl::StatusOr<int> RunQueueDescribe(const QueueCommand& command, Output* output
 }
 
 absl::StatusOr<int> RunQueueReset(const GroupResetCommand& command, Output* output) {
-  EVENTLOG_ASSIGN_OR_RETURN(const StoredLog log,
-                            StoredLog::Read(FileSystem::Posix(), command.directory));
-  EVENTLOG_RETURN_IF_ERROR(ReadQueues(log, command.group));
+  EVENTLOG_RETURN_IF_ERROR(ReadQueue(command.directory, command.group));
   return ResetOffsets(command, output);
 }
 
@@ -129,7 +127,7 @@ absl::StatusOr<int> RunQueueRedrive(const QueueRedriveCommand& command, Output* 
           DeadLetter::TopicOf(command.queue)));
     }
     // There is no dead-letter topic yet, so only check that the queue exists.
-    EVENTLOG_RETURN_IF_ERROR(ReadQueues(stored, command.queue));
+    EVENTLOG_RETURN_IF_ERROR(ReadQueue(command.directory, command.queue));
   } else {
     EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenForCopies(command.directory, OpenMode::kExisting));
     const RedriveOptions options = {.group = command.queue,

@@ -178,5 +178,25 @@ TEST_CASE("jobs can be shown but not cancelled while another process holds the l
   CHECK(RunTool(purge).out == "topic  cancelled\njobs           0\n");
 }
 
+TEST_CASE("queue dead, retry and discard handle single dead jobs", "[cli]") {
+  BusyQueue queue;
+  CHECK(LinesOf(queue.Run("dead").out).at(1) ==
+        queue.Id(0) + "  jobs   -         1  no such address");
+  CHECK_THAT(queue.Run("dead", {queue.Id(0)}).out,
+             Catch::EndsWith("value: job\nreason: no such address\n"));
+  CHECK(queue.Json("dead").at(0)["letter"]["value"] == "job");
+  CHECK_THAT(queue.Run("dead", {}, "mailr").err, Catch::Contains("unknown queue mailr"));
+  CHECK_THAT(queue.Run("retry", {queue.Id(1)}).err, Catch::Contains("has no dead job"));
+  CHECK(queue.Run("discard").exit_code != 0);
+  if (GENERATE(false, true)) {
+    CHECK(queue.Run("retry", {queue.Id(0)}).out == "1 put back\n");
+    CHECK(queue.Count().waiting == 3);
+  } else {
+    CHECK(queue.Run("discard", {"--all"}).out == "1 discarded\n");
+    CHECK(queue.Count().waiting == 2);
+  }
+  CHECK(queue.Json("describe").at(0)["dead_letters"] == 0);
+}
+
 }  // namespace
 }  // namespace eventlog::test

@@ -114,5 +114,19 @@ TEST_CASE("the console rejects invalid requests for jobs", "[kafka]") {
   CHECK(console.Count() == JobCounts{.delayed = 1, .waiting = 2, .running = 1});
 }
 
+TEST_CASE("the console lists, retries and discards dead jobs", "[kafka]") {
+  const QueueConsole console;
+  const json page = console.Ask("dead");
+  CHECK(page["count"] == 1);
+  CHECK(page["jobs"].at(0)["reason"] == "no such address");
+  console.Ask("discard", "", 400);
+  console.Ask("retry", "&id=" + console.Id(2), 404);
+  const std::string action = GENERATE("retry", "discard");
+  CHECK(console.Ask(action,
+                    GENERATE(false, true) ? "&all=true" : "&id=" + console.Id(0))["count"] == 1);
+  CHECK(console.Ask("dead")["count"] == 0);
+  CHECK(console.Count().waiting == (action == "retry" ? 3 : 2));
+}
+
 }  // namespace
 }  // namespace eventlog::kafka

@@ -95,6 +95,9 @@ std::vector<net::HttpRoute> Console::Routes() {
       without_body("/console/job", DescribeJob),
       without_body("/console/cancel", CancelJob),
       without_body("/console/purge", PurgeJobs),
+      without_body("/console/dead", ListDeadJobs),
+      without_body("/console/retry", RetryDeadJobs),
+      without_body("/console/discard", DiscardDeadJobs),
       {"POST", "/console/records", blocking([this](const Request& request, Reply reply) {
          FindRecords(request, std::move(reply));
        }),

@@ -113,6 +113,8 @@ absl::StatusOr<JobQueue> ConsoleLog::Jobs(const std::string& group, const std::s
   return JobQueue::Open(handle, group);
 }
 
+Log ConsoleLog::Handle() const { return internal::HandleAccess::MakeBorrowed<Log>(engine_); }
+
 bool ConsoleLog::IsWritable() const {
   return engine_->is_guest() || engine_->role().CheckWritable().ok();
 }

@@ -67,6 +67,8 @@ class ConsoleLog {
   // Opens the jobs of a share group in a topic. Fails like JobQueue::Open, or with NotFound
   // (kUnknownTopic).
   absl::StatusOr<JobQueue> Jobs(const std::string& group, const std::string& topic);
+  // Returns a handle whose destructor does not close the log.
+  Log Handle() const;
   // Returns false for a read-only log and for a follower.
   bool IsWritable() const;
 

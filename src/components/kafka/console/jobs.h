@@ -1,5 +1,5 @@
-// Shows and cancels the jobs of a work queue. Each request names the queue with the parameters
-// `group` and `topic`. All functions block.
+// Shows, cancels and retries the jobs of a work queue. Each request names the queue with the
+// parameters `group` and `topic`. All functions block.
 #pragma once
 
 #include "kafka/console/console_log.h"
@@ -20,5 +20,15 @@ net::HttpResponse DescribeJob(ConsoleLog* log, const net::HttpRequest::Fields& p
 net::HttpResponse CancelJob(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
 // Cancels all delayed and waiting jobs. Example response: {"cancelled": 12}
 net::HttpResponse PurgeJobs(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
+
+// Returns the number of dead jobs and one page of them, with the optional parameters `limit` and
+// `after`. Example response, whose jobs are those of text::JsonOfDeadJob:
+//
+//   {"count": 1, "more": false, "writable": true, "jobs": [{"id": "...", "reason": "..."}]}
+net::HttpResponse ListDeadJobs(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
+// These two change the dead job with the parameter `id`, or all of them with `all=true`. Example
+// response: {"count": 12}
+net::HttpResponse RetryDeadJobs(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
+net::HttpResponse DiscardDeadJobs(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
 
 }  // namespace eventlog::inline v1::kafka

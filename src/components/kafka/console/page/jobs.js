@@ -1,10 +1,13 @@
-// The jobs of a work queue, as a part of the group view, and the dialogs that describe, cancel and purge them.
+// The jobs of a work queue, as a part of the group view, and the dialogs that describe and change them.
 
 /**
  * @typedef {{ id: string, partition: number, offset: number, state: string, tries: number, due_ms: number | null,
  *   outcome: Bytes }} Job
  * @typedef {{ counts: { delayed: number, waiting: number, running: number }, jobs: Job[], more: boolean,
  *   writable: boolean }} JobPage
+ * @typedef {{ id: string, partition: number, offset: number, tries: number, reason: Bytes, details: Bytes,
+ *   letter: { value: Bytes, headers: [Bytes, Bytes][] } }} DeadJob
+ * @typedef {{ count: number, jobs: DeadJob[], more: boolean, writable: boolean }} DeadJobPage
  */
 
 const kJobsPerPage = 50;
@@ -32,7 +35,7 @@ class JobList {
       'select',
       { name: 'state', 'aria-label': 'State', onchange: () => this.turnTo('') },
       h('option', { value: '' }, 'all unfinished'),
-      ['delayed', 'waiting', 'running'].map((state) => h('option', {}, state)),
+      ['delayed', 'waiting', 'running', 'dead'].map((state) => h('option', {}, state)),
     );
     const id = h('input', { name: 'job', placeholder: 'Look up a job ID', 'aria-label': 'Job ID', required: true });
     const lookUp = (/** @type {Event} */ event) => {
@@ -65,9 +68,14 @@ class JobList {
     this.dueAt = Infinity;
     let parts;
     try {
-      const page = await ask('jobs', { ...this.queue, state: this.state.value, after: this.after, limit: kJobsPerPage });
-      if (mine === this.asked) this.page = page;
-      parts = this.showPage(page);
+      const wanted = { ...this.queue, after: this.after, limit: kJobsPerPage };
+      if (this.state.value === 'dead') {
+        parts = this.showDeadPage(await ask('dead', wanted));
+      } else {
+        const page = await ask('jobs', { ...wanted, state: this.state.value });
+        if (mine === this.asked) this.page = page;
+        parts = this.showPage(page);
+      }
     } catch (error) {
       parts = h('p', { class: 'note' }, reasonOf(error));
     }
@@ -102,15 +110,73 @@ class JobList {
       h(
         'p',
         { class: 'buttons' },
-        this.after !== '' && button('First page', () => this.turnTo('')),
-        more && button('Next page', () => this.turnTo(jobs.at(-1)?.id ?? ''), { class: 'next' }),
+        this.pageButtons(jobs, more),
         button('Purge…', () => this.purge(), { class: 'purge', disabled: !writable || counts.delayed + counts.waiting === 0 }),
         !writable && h('span', { class: 'dim' }, 'This console cannot change the log. Use eventlog queue cancel or purge.'),
       ),
     ];
   }
 
-  /** @param {Job} job */
+  /** @param {DeadJobPage} page @returns {Parts} */
+  showDeadPage({ count, jobs, more, writable }) {
+    /** @param {string} which @param {{ id: string } | { all: string }} selected @param {string} suffix */
+    const actions = (which, selected, suffix) => [
+      button(`Retry${suffix}…`, () => this.confirm('Retry', `${which} will run again.`, () => ask('retry', { ...this.queue, ...selected })), {
+        class: 'retry',
+        disabled: !writable || count === 0,
+      }),
+      ' ',
+      button(`Discard${suffix}…`, () => this.confirm('Discard', `${which} will be removed.`, () => ask('discard', { ...this.queue, ...selected })), {
+        class: 'discard',
+        disabled: !writable || count === 0,
+      }),
+    ];
+    const firstLine = (/** @type {Bytes | undefined} */ text) => (typeof text === 'string' ? visible(text.split('\n')[0]?.slice(0, 80) ?? '') : '–');
+    const rows = jobs.map((job) =>
+      h(
+        'tr',
+        { 'data-id': job.id },
+        h('td', {}, this.linkTo(job)),
+        h('td', {}, firstLine(job.letter.headers.find(([name]) => name === 'task')?.[1])),
+        h('td', { class: 'num' }, job.tries),
+        h('td', {}, firstLine(job.reason)),
+        h('td', {}, button('Details', () => this.describeDead(job), { class: 'details' }), ' ', actions(`The job at ${job.partition}:${job.offset}`, { id: job.id }, '')),
+      ),
+    );
+    return [
+      h('p', { class: 'counts' }, `${digits(count)} dead`),
+      rows.length > 0 && table(['job', 'task', 'tries', 'reason', ''], rows),
+      h(
+        'p',
+        { class: 'buttons' },
+        this.pageButtons(jobs, more),
+        actions(`All dead jobs in ${this.queue.topic}, currently ${digits(count)},`, { all: 'true' }, ' all'),
+        !writable && h('span', { class: 'dim' }, 'This console cannot change the log. Use eventlog queue retry or discard.'),
+      ),
+    ];
+  }
+
+  /** @param {{ id: string }[]} jobs @param {boolean} more @returns {Parts} */
+  pageButtons(jobs, more) {
+    return [
+      this.after !== '' && button('First page', () => this.turnTo('')),
+      more && button('Next page', () => this.turnTo(jobs.at(-1)?.id ?? ''), { class: 'next' }),
+    ];
+  }
+
+  /** @param {DeadJob} job */
+  describeDead({ id, reason, details, letter }) {
+    openDialog(
+      h('h1', {}, 'Dead job'),
+      h('pre', {}, visible(id)),
+      [h('h2', {}, 'Reason'), whole(reason)],
+      details !== '' && [h('h2', {}, 'Details'), whole(details)],
+      [h('h2', {}, 'Value'), whole(letter.value)],
+      h('p', { class: 'buttons' }, button('Close', closeDialog)),
+    );
+  }
+
+  /** @param {{ partition: number, offset: number }} job */
   linkTo({ partition, offset }) {
     return h('a', { href: link('topic', this.queue.topic, { partition, offset }) }, `${partition}:${offset}`);
   }
