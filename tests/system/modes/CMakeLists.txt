@@ -1,5 +1,6 @@
 # The campaign uses every component, so it is built only if they all are.
-set(components continuous_backup event_store kafka kafka_client replication_tcp sqlite streams)
+set(components
+  continuous_backup event_store http_sinks kafka kafka_client replication_tcp sqlite streams)
 list(TRANSFORM components PREPEND eventlog_)
 foreach(component ${components})
   if(NOT TARGET ${component})

@@ -3,13 +3,17 @@
 #include <sqlite3.h>
 
 #include <memory>
+#include <numeric>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "components/connect/http/mock_server.h"
 #include "eventlog/connector.h"
 #include "eventlog/kafka_mirror.h"
+#include "eventlog/sqlite_inbox.h"
 #include "eventlog/sqlite_outbox.h"
+#include "eventlog/webhook_sink.h"
 #include "fmt/format.h"
 #include "system/modes/workload.h"
 
@@ -23,6 +27,13 @@ template <typename Holder>
 absl::Status StatusOf(const ConnectorDescription& described, std::optional<Holder>* holder) {
   if (described.state == ConnectorDescription::State::kClosed) holder->reset();
   return described.error;
+}
+
+ConnectorOptions SinkOptions(std::string name, const Topic& topic, Rng* rng) {
+  return {.name = std::move(name),
+          .topics = {std::string(topic.name())},
+          .retry_backoff = kRetryBackoff,
+          .standby = rng->Chance(2)};
 }
 
 // Produces one endless lane.
@@ -123,10 +134,7 @@ class Sinks final : public Workload {
       EVENTLOG_ASSIGN_OR_RETURN(
           connector_,
           Connector::Start(log_, std::make_unique<OffsetSink>(&member_.facts(), is_read_only_),
-                           {.name = "sink",
-                            .topics = {"sunk"},
-                            .retry_backoff = kRetryBackoff,
-                            .standby = rng_.Chance(2)}));
+                           SinkOptions("sink", topic_, &rng_)));
     }
     return StatusOf(connector_->Describe(), &connector_);
   }
@@ -141,54 +149,161 @@ class Sinks final : public Workload {
   std::optional<Connector> connector_;
 };
 
+// Each process has its own receiver, and all receivers count the delivered items of each lane in
+// the second series. An item may be delivered again, but never before its predecessor.
+class Webhooks final : public Workload {
+ public:
+  using Workload::Workload;
+
+  absl::Status Open() override { return OpenTopic("posted", &topic_); }
+  absl::Status Change() override {
+    if (has_gap_) return Violation("the webhook has skipped an item");
+    EVENTLOG_RETURN_IF_ERROR(Feed(&writer_, topic_));
+    if (!connector_.has_value()) {
+      EVENTLOG_RETURN_IF_ERROR(YieldToGuests());
+      EVENTLOG_ASSIGN_OR_RETURN(connector_,
+                                Connector::Start(log_, WebhookSink({.url = receiver_.url()}),
+                                                 SinkOptions("webhook", topic_, &rng_)));
+    }
+    return StatusOf(connector_->Describe(), &connector_);
+  }
+  absl::StatusOr<int64_t> Check() override {
+    const auto& delivered = facts_.series[1].acknowledged;
+    return std::accumulate(delivered.begin(), delivered.begin() + facts_.series[0].lanes.load(),
+                           int64_t{0});
+  }
+
+ private:
+  MockServer::Response Receive(const MockServer::Request& request) {
+    const Item item = Item::Parse(request.body).value();
+    std::atomic<int64_t>& next = facts_.series[1].acknowledged[static_cast<std::size_t>(item.lane)];
+    if (item.number > next) has_gap_ = true;
+    RaiseTo(&next, item.number + 1);
+    return {};
+  }
+
+  Topic topic_;
+  SeriesWriter writer_{&facts_.series[0]};
+  std::atomic<bool> has_gap_ = false;
+  MockServer receiver_{[this](const MockServer::Request& request) { return Receive(request); }};
+  std::optional<Connector> connector_;
+};
+
+// A connection to a database that several processes use.
+class SharedDatabase {
+ public:
+  explicit SharedDatabase(std::string path) : path_(std::move(path)) {
+    sqlite3_open(path_.c_str(), &connection_);
+  }
+  ~SharedDatabase() { sqlite3_close(connection_); }
+  SharedDatabase(const SharedDatabase&) = delete;
+  SharedDatabase& operator=(const SharedDatabase&) = delete;
+
+  const std::string& path() const { return path_; }
+  sqlite3* connection() const { return connection_; }
+
+  absl::Status Configure() {
+    return Execute("PRAGMA synchronous = NORMAL; PRAGMA journal_mode = WAL");
+  }
+  // Adds the first column of each row to `values`. Fails while another process writes.
+  absl::Status Execute(const std::string& sql, std::vector<std::string>* values = nullptr) {
+    const auto add = [](void* to, int /*columns*/, char** row, char** /*names*/) {
+      if (to != nullptr) static_cast<std::vector<std::string>*>(to)->emplace_back(row[0]);
+      return 0;
+    };
+    if (sqlite3_exec(connection_, sql.c_str(), add, values, nullptr) == SQLITE_OK) {
+      return absl::OkStatus();
+    }
+    const absl::Status error = absl::UnavailableError(sqlite3_errmsg(connection_));
+    sqlite3_exec(connection_, "ROLLBACK", nullptr, nullptr, nullptr);
+    return error;
+  }
+
+ private:
+  const std::string path_;
+  sqlite3* connection_ = nullptr;
+};
+
+// The writers share one database, and a read-only log has its own. A restore begins with new ones.
+class Inboxes final : public Workload {
+ public:
+  using Workload::Workload;
+
+  absl::Status Open() override {
+    EVENTLOG_RETURN_IF_ERROR(database_.Configure());
+    EVENTLOG_RETURN_IF_ERROR(database_.Execute("CREATE TABLE IF NOT EXISTS items(value)"));
+    return OpenTopic("applied", &topic_);
+  }
+  absl::Status Change() override {
+    EVENTLOG_RETURN_IF_ERROR(Feed(&writer_, topic_));
+    if (!connector_.has_value()) {
+      EVENTLOG_RETURN_IF_ERROR(YieldToGuests());
+      EVENTLOG_ASSIGN_OR_RETURN(
+          connector_, Connector::Start(log_, SqliteInbox({database_.path(), "inbox", Insert}),
+                                       SinkOptions(SinceRestore("inbox"), topic_, &rng_)));
+    }
+    return StatusOf(connector_->Describe(), &connector_);
+  }
+  absl::StatusOr<int64_t> Check() override {
+    checker_.Begin(/*is_immediate=*/false);
+    std::vector<std::string> values;
+    EVENTLOG_RETURN_IF_ERROR(database_.Execute(
+        fmt::format("SELECT value FROM items WHERE rowid > {} ORDER BY rowid", rows_), &values));
+    rows_ += values.size();
+    for (const std::string& value : values) EVENTLOG_RETURN_IF_ERROR(checker_.Add(value));
+    return checker_.End();
+  }
+
+ private:
+  static absl::Status Insert(sqlite3* database, const Record& record) {
+    const std::string sql = fmt::format("INSERT INTO items VALUES ('{}')", *record.value);
+    const int result = sqlite3_exec(database, sql.c_str(), nullptr, nullptr, nullptr);
+    return result == SQLITE_OK ? absl::OkStatus() : Violation(sqlite3_errmsg(database));
+  }
+
+  SharedDatabase database_{member_.plan().directory +
+                           SinceRestore(member_.mode() == Mode::kReadOnly ? "/copy" : "/inbox")};
+  Topic topic_;
+  SeriesWriter writer_{&facts_.series[0]};
+  SeriesChecker checker_{&facts_.series[0], {}};
+  std::size_t rows_ = 0;  // that the checker has seen
+  std::optional<Connector> connector_;
+};
+
 // All processes insert into one database. A restore begins with a new one.
 class Outboxes final : public Workload {
  public:
   using Workload::Workload;
-  ~Outboxes() override {
-    outbox_.reset();
-    sqlite3_close(database_);
-  }
 
   absl::Status Open() override {
-    if (database_ == nullptr) sqlite3_open(path_.c_str(), &database_);
-    EVENTLOG_RETURN_IF_ERROR(Execute("PRAGMA synchronous = NORMAL; PRAGMA journal_mode = WAL"));
+    EVENTLOG_RETURN_IF_ERROR(database_.Configure());
     Topic topic;
     return OpenTopic("relayed", &topic);
   }
   absl::Status Change() override {
     // This fails until the outbox has created its table, and while another process writes.
-    if (WantsInput() && Execute("BEGIN IMMEDIATE; SELECT 1 FROM eventlog_outbox LIMIT 1").ok()) {
+    if (WantsInput() &&
+        database_.Execute("BEGIN IMMEDIATE; SELECT 1 FROM eventlog_outbox LIMIT 1").ok()) {
       const Item item = writer_.Next();
-      EVENTLOG_RETURN_IF_ERROR(writer_.Finish(Execute(fmt::format(
+      EVENTLOG_RETURN_IF_ERROR(writer_.Finish(database_.Execute(fmt::format(
           "INSERT INTO eventlog_outbox(topic, key, value) VALUES ('relayed', '{}', '{}'); COMMIT",
           item.key(), item.value()))));
     }
     if (!outbox_.has_value()) {
       EVENTLOG_RETURN_IF_ERROR(YieldToGuests());
       EVENTLOG_ASSIGN_OR_RETURN(outbox_,
-                                SqliteOutbox::Open(log_, {.database = path_,
+                                SqliteOutbox::Open(log_, {.database = database_.path(),
                                                           .name = SinceRestore("outbox"),
                                                           .poll_interval = absl::Milliseconds(5),
                                                           .standby = rng_.Chance(2)}));
     }
-    if (rng_.Chance(16)) outbox_->DeleteRelayed(database_).IgnoreError();
+    if (rng_.Chance(16)) outbox_->DeleteRelayed(database_.connection()).IgnoreError();
     return StatusOf(outbox_->connector().Describe(), &outbox_);
   }
   absl::StatusOr<int64_t> Check() override { return reader_.Read(log_, /*is_immediate=*/false); }
 
  private:
-  absl::Status Execute(const std::string& sql) {
-    if (sqlite3_exec(database_, sql.c_str(), nullptr, nullptr, nullptr) == SQLITE_OK) {
-      return absl::OkStatus();
-    }
-    const absl::Status error = absl::UnavailableError(sqlite3_errmsg(database_));
-    sqlite3_exec(database_, "ROLLBACK", nullptr, nullptr, nullptr);
-    return error;
-  }
-
-  const std::string path_ = member_.plan().directory + SinceRestore("/database");
-  sqlite3* database_ = nullptr;
+  SharedDatabase database_{member_.plan().directory + SinceRestore("/database")};
   SeriesWriter writer_{&facts_.series[0]};
   SeriesReader reader_{&facts_.series[0], "relayed", {.survives_restore = false}};
   std::optional<SqliteOutbox> outbox_;
@@ -241,6 +356,8 @@ class Mirrors final : public Workload {
 std::unique_ptr<Workload> NewConnectorWorkload(const WorkloadRequest& request) {
   if (request.feature == "Source connectors") return request.New<Sources>();
   if (request.feature == "Sink connectors") return request.New<Sinks>();
+  if (request.feature == "Webhook sink") return request.New<Webhooks>();
+  if (request.feature == "Inbox") return request.New<Inboxes>();
   if (request.feature == "Outbox") return request.New<Outboxes>();
   if (request.feature == "Kafka mirror") return request.New<Mirrors>();
   return nullptr;

@@ -89,10 +89,16 @@ class WorkQueues final : public Workload {
   }
   absl::Status Change() override {
     WriteBatch batch;
+    absl::Status status;
     for (const RecordView& job : jobs_) {
-      if (rng_.Chance(240)) batch.Append(output_, job).Accept(job);  // the others are released
+      if (rng_.Chance(16)) status.Update(worker_->ExemptFromIsolation(job));
+      if (rng_.Chance(232)) {
+        batch.Append(output_, job).Accept(job);
+      } else if (rng_.Chance(128)) {  // the others are released
+        status.Update(worker_->GiveBack(job, absl::Milliseconds(rng_.Below(3))));
+      }
     }
-    absl::Status status = log_.Write(batch);
+    status.Update(log_.Write(batch));
     jobs_.Clear();
     status.Update(Feed(&writer_, input_));
     status.Update(PollJobs(log_, "workers", &worker_, &jobs_));
@@ -164,12 +170,58 @@ class JobOutcomes final : public Workload {
   int64_t checked_ = 0;
 };
 
+// Every job dies once, is retried by whichever process lists it, and then stores its result.
+class DeadJobRetries final : public Workload {
+ public:
+  using Workload::Workload;
+
+  absl::Status Open() override {
+    Topic outcomes;
+    EVENTLOG_RETURN_IF_ERROR(OpenTopic(JobQueue::OutcomeTopicOf("dying"), &outcomes,
+                                       {.cleanup_policy = CleanupPolicy::kCompact}));
+    EVENTLOG_RETURN_IF_ERROR(OpenTopic("dying.in", &input_));
+    return OpenTopic("dying.out", &output_);
+  }
+  absl::Status Change() override {
+    if (!log_.CheckWritable().ok()) return dead_.Purge().status();
+    EVENTLOG_RETURN_IF_ERROR(Feed(&writer_, input_));
+    ConsumerRecords jobs;
+    EVENTLOG_RETURN_IF_ERROR(PollJobs(log_, "dying", &worker_, &jobs));
+    for (const RecordView& job : jobs) {
+      const bool was_retried = job.headers().Last("__job.id.dying").has_value();
+      EVENTLOG_RETURN_IF_ERROR(was_retried
+                                   ? log_.Write(WriteBatch().Append(output_, job).Accept(job))
+                                   : worker_->Reject(job, "no", "details"));
+    }
+    EVENTLOG_ASSIGN_OR_RETURN(const std::vector<DeadJob> listed, dead_.List());
+    std::vector<std::string> ids;
+    for (const DeadJob& dead : listed) {
+      if (rng_.Chance(192)) ids.push_back(dead.job.id);
+    }
+    const absl::Status retried = dead_.Retry(ids);
+    return ReasonOf(retried) == ErrorReason::kUnknownJob ? absl::OkStatus() : retried;
+  }
+  absl::StatusOr<int64_t> Check() override {
+    EVENTLOG_RETURN_IF_ERROR(dead_.Count());
+    return reader_.Read(log_, /*is_immediate=*/false);
+  }
+
+ private:
+  const DeadJobs dead_{&log_, {.group = "dying"}};
+  Topic input_;
+  Topic output_;
+  SeriesWriter writer_{&facts_.series[0]};
+  SeriesReader reader_{&facts_.series[0], "dying.out", {.is_ordered = false}};
+  std::optional<ShareConsumer> worker_;
+};
+
 }  // namespace
 
 std::unique_ptr<Workload> NewGroupWorkload(const WorkloadRequest& request) {
   if (request.feature == "Consumer groups") return request.New<ConsumerGroups>();
   if (request.feature == "Work queues") return request.New<WorkQueues>();
   if (request.feature == "Job outcomes") return request.New<JobOutcomes>();
+  if (request.feature == "Dead jobs") return request.New<DeadJobRetries>();
   return nullptr;
 }
 
