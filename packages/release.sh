@@ -94,7 +94,7 @@ release() {
   wasm
   version=$(build/static/eventlog --version)
   rm -rf release
-  for kind in java javascript linux pytest; do
+  for kind in cli java javascript linux pytest; do
     if command -v "${needed[$kind]:-true}" >/dev/null; then
       quietly "packages/$kind/build" "$programs" "${version#eventlog }" release
     else

@@ -27,6 +27,11 @@ def make_metadata(package: Path, version: str) -> bytes:
     return "\n".join([*lines, "", (package / "README.md").read_text("utf-8")]).encode()
 
 
+def static_platforms(machine: str) -> list[str]:
+    """A static executable needs neither glibc nor musl. manylinux2014 is what older tools call 2_17."""
+    return [f"{system}_{machine}" for system in ("manylinux_2_17", "manylinux2014", "musllinux_1_1")]
+
+
 def write_wheel(
     out: Path,
     release: str,

@@ -41,6 +41,7 @@ tidy_python() {
   # Checked separately, because some module names collide with the others.
   $bin/mypy --no-error-summary packages/python-library/{build,eventlog,from_source} \
     {tests/system,examples}/python/*.py
+  $bin/mypy --no-error-summary packages/cli/build
 }
 
 # Runs tsc and eslint on JavaScript and TypeScript.

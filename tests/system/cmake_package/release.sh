@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# release.sh BUILD SOURCE: checks that the packages/linux artifacts of this build are complete, and
-# that their executable has no dependencies.
+# release.sh BUILD SOURCE: checks that the packages/linux and packages/cli artifacts of this build are
+# complete, and that their executable has no dependencies.
 set -euo pipefail
 build=$1 source=$2
 work=$(mktemp -d)
@@ -13,6 +13,7 @@ fails() {
 }
 
 install -Dt "$work/programs/$(uname -m)" "$build"/static/eventlog{,-full}
+export DPKG_DEB_COMPRESSOR_TYPE=none  # xz would take most of the time
 "$source/packages/linux/build" "$work/programs" 1.2.3 "$work/out" >/dev/null
 
 mkdir "$work/archive" "$work/debian"
@@ -23,6 +24,12 @@ grep -q 'OpenSSL' "$work/archive/LICENSE" || fails "the licenses of libraries ar
 
 depends=$(dpkg-deb -f "$work"/out/eventlog-full_1.2.3_*.deb Depends)
 [[ $depends == *libc6* && ! $depends =~ absl|re2 ]] || fails "eventlog-full depends on $depends"
+
+if python3 -m venv "$work/venv" >/dev/null 2>&1; then
+  "$source/packages/cli/build" "$work/programs" 1.2.3 "$work/out"
+  "$work/venv/bin/pip" install -q --no-index --find-links "$work/out" eventlog-cli
+  "$work/venv/bin/eventlog" --version >/dev/null || fails "the wheel has not installed the command"
+fi
 
 [ -s "$work/archive/Dockerfile" ] || fails "there is no Dockerfile"
 
