@@ -172,7 +172,6 @@ def test_the_page_works_as_printed(
     page = read("docs/python/django.md")
     if frameworks()[0] == "django_tasks":
         page = page.replace("django.tasks", "django_tasks").replace('"shop"]', '"shop", "django_tasks"]')
-        page = re.sub(r"\.\.\.\n(inviting .*)\n\.\.\.", r"\1", page)  # the backport does not log to the console
     python = re.compile(r"^```python\n# (\S+)\n(.*?)^```", re.DOTALL | re.MULTILINE)
     for name, code in python.findall(page):
         with (tmp_path / name).open("a") as file:

@@ -16,6 +16,7 @@ from eventlog.django import TaskAborted
 from eventlog.django._framework import TaskError
 
 _MAX_TRACEBACK = 64_000  # characters; escaped as JSON, this still fits in a record
+_STORED_ID_HEADER = "__stored.id"
 
 
 class Attempt(NamedTuple):
@@ -43,8 +44,22 @@ class Attempts:
             log.alter_topic(name, durability="process", key_index=True, retention=keep)
             self._topic = log.topic(name)
 
-    def add_start(self, job: str) -> None:
-        self._topic.append(json.dumps({"worker": f"{socket.gethostname()[:50]}:{os.getpid()}"}), key=job)
+    def add_start(self, job: str, worker: str | None) -> None:
+        self._topic.append(json.dumps({"worker": worker or f"{socket.gethostname()[:50]}:{os.getpid()}"}), key=job)
+
+    def add_call(self, job: eventlog.Job, stored_id: str) -> None:
+        """Copies the job, because its own record ages from the time of the enqueue, and its result from now."""
+        headers = {name: value or b"" for name, value in job.headers.items()} | {_STORED_ID_HEADER: stored_id.encode()}
+        try:
+            self._topic.append(job.value, key=f"{job.id}.call", headers=headers)
+        except eventlog.Error as error:
+            if error.reason != "RECORD_TOO_LARGE":
+                raise
+
+    def find_call(self, job: str) -> tuple[eventlog.Record, str] | None:
+        """Returns the copy, and the log's own ID of the job."""
+        record = self._topic.latest(f"{job}.call")
+        return None if record is None else (record, record.headers[_STORED_ID_HEADER].decode())
 
     def add_error(self, job: str, error: TaskError) -> None:
         self._topic.append(json.dumps({"class": error.exception_class_path, "traceback": error.traceback}), key=job)

@@ -11,14 +11,14 @@ from eventlog.django._framework import Task
 from eventlog.django._options import Options
 
 
-def import_task(path: str) -> "Task[..., Any]":
+def import_task(path: str, *, may_be_alias: bool = False) -> "Task[..., Any]":
     try:
         task = import_string(path)
     except ImportError as error:
         raise ImproperlyConfigured(f"cannot import the task {path}: {error}") from error
     if not isinstance(task, Task):
         raise ImproperlyConfigured(f"{path} is not a task: decorate it with @task")
-    if task.module_path != path:
+    if task.module_path != path and not may_be_alias:
         raise ImproperlyConfigured(f"{path} must be named by the module that defines it: {task.module_path}")
     return task
 

@@ -11,13 +11,18 @@ from typing import Any, NamedTuple, Self
 from django.apps import apps
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
+from django.utils.module_loading import import_string
 
 from eventlog import Duration
 
 _OUTBOX_APP = "eventlog.django.outbox"
 _TASK_DEFAULTS = {"tries": 20, "backoff": 1.0, "time_limit": None}
-_TASK_OPTIONS = (*_TASK_DEFAULTS, "cron", "every", "zone", "missed")
-_OPTIONS = ("directory", "in_memory", "keep", "imports", "tasks", "enqueue_on_commit", "database", *_TASK_DEFAULTS)
+_TASK_OPTIONS = (*_TASK_DEFAULTS, "cron", "every", "zone", "missed", "overlap")
+_HOOKS = ("around", "around_child")
+_OPTIONS = (
+    "directory", "in_memory", "keep", "imports", "tasks", "enqueue_on_commit", "database", "priorities",
+    "unknown_task_timeout", *_TASK_DEFAULTS, *_HOOKS,
+)  # fmt: skip
 
 
 class Options(NamedTuple):
@@ -30,6 +35,9 @@ class Options(NamedTuple):
     tasks: dict[str, dict[str, Any]]  # the same, by the path of the task
     enqueue_on_commit: bool
     database: str | None  # the alias of the database with the outbox
+    priorities: dict[str, range]  # by queue
+    unknown_task_timeout: Duration | None
+    hooks: dict[str, str]  # dotted paths, by the argument of Log.run
 
     @classmethod
     def parse(cls, alias: str, params: Mapping[str, Any]) -> Self:
@@ -56,7 +64,14 @@ class Options(NamedTuple):
         imports = _names(options.get("imports", []), f"{where}['imports']")
         keep = math.inf if options.get("keep") is None else options["keep"]  # replaces a value that the log stores
         on_commit, database = _transaction_options(options, where)
-        return cls(queues, os.fspath(directory), in_memory, keep, imports, defaults, tasks, on_commit, database)
+        priorities = _priorities(options.get("priorities", {}), f"{where}['priorities']", queues)
+        hooks = {name: options[name] for name in _HOOKS if options.get(name) is not None}
+        if not all(isinstance(path, str) for path in hooks.values()):
+            raise ImproperlyConfigured(f"{where} must name each hook by its dotted path, not {hooks!r}")
+        return cls(
+            queues, os.fspath(directory), in_memory, keep, imports, defaults, tasks, on_commit, database, priorities,
+            options.get("unknown_task_timeout"), hooks,
+        )  # fmt: skip
 
     def check_environment(self, alias: str) -> None:
         """Raises `ImproperlyConfigured` or `ImportError` if a worker could not use the directory or the imports."""
@@ -78,6 +93,13 @@ class Options(NamedTuple):
             )
         for name in self.imports:
             import_module(name)
+        self.import_hooks()
+
+    def import_hooks(self) -> dict[str, Any]:
+        return {name: import_string(path) for name, path in self.hooks.items()}
+
+    def queue_for(self, queue_name: str, priority: int) -> str:
+        return next((name for name, priorities in self.priorities.items() if priority in priorities), queue_name)
 
     def uses_memory(self) -> bool:
         return _is_under_test() if self.in_memory is None else self.in_memory
@@ -89,6 +111,7 @@ class Options(NamedTuple):
         return {
             "tries": max(task["tries"] for task in every),
             "backoff": min(each.total_seconds() if isinstance(each, timedelta) else each for each in backoffs),
+            "unknown_task_timeout": self.unknown_task_timeout,
         }
 
     def attempts_retention(self) -> float:
@@ -116,6 +139,19 @@ def _transaction_options(options: Mapping[str, Any], where: str) -> tuple[bool, 
     if on_commit and database is not None:
         raise ImproperlyConfigured(f"{where} needs only one of 'enqueue_on_commit' and 'database'")
     return on_commit, database
+
+
+def _priorities(value: object, where: str, queues: tuple[str, ...]) -> dict[str, range]:
+    taken: set[int] = set()
+    for name, priorities in _mapping(value, where).items():
+        if name not in queues:
+            raise ImproperlyConfigured(f"{where} names the queue {name!r}, which is not in QUEUES")
+        if not isinstance(priorities, range) or not priorities or max(abs(priorities[0]), abs(priorities[-1])) > 100:
+            raise ImproperlyConfigured(f"{where}[{name!r}] must be a range from -100 to 100, such as range(1, 101)")
+        if not taken.isdisjoint(priorities):
+            raise ImproperlyConfigured(f"{where} assigns the priority {min(taken & set(priorities))} to two queues")
+        taken.update(priorities)
+    return dict(_mapping(value, where))
 
 
 def _names(value: object, where: str) -> tuple[str, ...]:

@@ -9,6 +9,7 @@ from django.utils import timezone
 
 import eventlog
 from eventlog.django._attempts import Attempt, Attempts, aborted
+from eventlog.django._call_options import CallOptions
 from eventlog.django._framework import Task, TaskResult, TaskResultDoesNotExist, TaskResultStatus
 
 _STATUSES = {
@@ -36,9 +37,9 @@ def new_result(
         task=task,
         id=id,
         status=status,
-        enqueued_at=_for_project(enqueued_at),
-        started_at=_for_project(attempts[0].started_at if attempts else None),
-        last_attempted_at=_for_project(attempts[-1].started_at if attempts else None),
+        enqueued_at=for_project(enqueued_at),
+        started_at=for_project(attempts[0].started_at if attempts else None),
+        last_attempted_at=for_project(attempts[-1].started_at if attempts else None),
         finished_at=None,
         args=list(args),
         kwargs=dict(kwargs),
@@ -59,11 +60,13 @@ def read_result(task: "Task[..., Any]", job: "eventlog.JobRef[Any]", stored: Att
     if state not in _STATUSES:
         raise TaskResultDoesNotExist(f"job {job.id} has no result: it was scheduled, or its result has expired")
     attempts, status = stored.of(job.id), _STATUSES[state]
+    options = CallOptions.from_headers(job.headers)
+    task, enqueued_at = (task, job.enqueued_at) if options is None else (options.apply_to(task), options.enqueued_at)
     result = new_result(
-        task, job.args, job.kwargs, id=job.id, status=status, enqueued_at=job.enqueued_at, attempts=attempts
+        task, job.args, job.kwargs, id=job.id, status=status, enqueued_at=enqueued_at, attempts=attempts
     )
     if result.is_finished:
-        update(result, finished_at=_for_project(job.finished_at))
+        update(result, finished_at=for_project(job.finished_at) or result.last_attempted_at)
     if state == "done":
         update(result, _return_value=job.result(timeout=0))
     elif state == "cancelled":
@@ -73,7 +76,7 @@ def read_result(task: "Task[..., Any]", job: "eventlog.JobRef[Any]", stored: Att
     return result
 
 
-def _for_project(time: datetime | None) -> datetime | None:
+def for_project(time: datetime | None) -> datetime | None:
     if time is None or settings.USE_TZ:
         return time
     return timezone.make_naive(time, timezone.get_default_timezone())

@@ -2,20 +2,23 @@
 
 import inspect
 import logging
+import math
 import os
 import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from datetime import datetime
+from functools import partial
 from typing import Any
 
 from django.core.exceptions import ImproperlyConfigured
 from django.db import DEFAULT_DB_ALIAS, connections
 
 import eventlog
+from eventlog._api.queue import state_of
+from eventlog._base.time import from_millis
 from eventlog._jobs.call import DeferredJob
 from eventlog._jobs.task import call_of
-from eventlog._topics.topic import log_of
 from eventlog.django._attempts import Attempts
 from eventlog.django._connections import Connections
 from eventlog.django._discovery import import_task
@@ -23,7 +26,7 @@ from eventlog.django._framework import Task, TaskResult, TaskResultDoesNotExist
 from eventlog.django._on_commit import OnCommit
 from eventlog.django._options import Options
 from eventlog.django._results import read_result
-from eventlog.django._runner import Runner
+from eventlog.django._runner import Runner, Worker
 
 _RELAY_SECONDS = 60.0
 
@@ -47,13 +50,18 @@ class Store:
         self._attempts = {
             name: Attempts(log, f"{queue.name}.workers.attempts", retention) for name, queue in self.queues.items()
         }
+        self._log_state = state_of(self.queues[options.queues[0]]).log
+        self.worker_id: str | None = None
+        self._worker = Worker(
+            self.connections, self._end_job, lambda: self.worker_id, self.now, options.keep != math.inf
+        )
         self._is_bursting = False
         self._outbox: eventlog.Outbox | None = None
         self._on_commit: OnCommit | None = None
         # A test's database changes are never committed, so no relay could read them.
         if options.enqueue_on_commit or (options.database is not None and options.uses_memory()):
             self._on_commit = OnCommit(options.database or DEFAULT_DB_ALIAS)
-            log_of(log.topic(self.queues[options.queues[0]].name)).pending_jobs.append(self._on_commit.find)
+            self._log_state.pending_jobs.append(self._on_commit.find)
 
     @staticmethod
     def of(alias: str, options: Options, *, anew: bool = False, now: datetime | None = None) -> "Store":
@@ -67,6 +75,10 @@ class Store:
                 log = eventlog.memory(now=now) if in_memory else eventlog.open(options.directory)
                 store = _stores[key] = Store(alias, options, log)
             return store
+
+    def now(self) -> datetime:
+        """By the log's clock, which a test may have replaced."""
+        return from_millis(self._log_state.native.now_millis())
 
     def outbox(self) -> eventlog.Outbox | None:
         """Starts the relay on first use. None unless jobs go through an outbox."""
@@ -118,32 +130,47 @@ class Store:
     ) -> eventlog.Queue:
         return self.log.queue(f"django.{name}", timeout=timeout, keep=keep, **self.options.for_queue())
 
-    def declare(self, task: "Task[..., Any]", queue_name: str) -> "eventlog.Task[..., Any]":
-        """Registers the task with the queue, unless it already is registered."""
-        path, queue = task.module_path, self.queues[queue_name]
+    def declare(self, task: "Task[..., Any]", queue_name: str, alias: str | None = None) -> "eventlog.Task[..., Any]":
+        """Registers the task with the queue, under its own path or under `alias`, unless it already is registered."""
+        path, queue = alias or task.module_path, self.queues[queue_name]
         with _lock():
             if (queue_name, path) not in self._tasks:
-                is_home = path in self.options.tasks and import_task(path).queue_name == queue_name
-                options = self.options.for_task(path, scheduled=is_home)
+                is_home = path in self.options.tasks and not alias and self._home_of(import_task(path)) == queue_name
+                options = self.options.for_task(task.module_path, scheduled=is_home)
                 if options.get("cron") is not None or options.get("every") is not None:
                     _check_needs_no_arguments(task)
-                bound = self._bind(task, queue_name)
-                runner = Runner(
-                    bound, queue, options["tries"], self._attempts[queue_name], self.connections, self._end_job
-                )
+                runner = Runner(self._bind(task, queue_name), queue, self._attempts[queue_name], self._worker)
                 self._tasks[queue_name, path] = runner, queue.task(name=path, **options)(runner.function)
             return self._tasks[queue_name, path][1]
+
+    def import_unknown_tasks(self) -> None:
+        """Makes the workers import the path that a job names, such as the old name of a renamed task."""
+        for name, queue in self.queues.items():
+            state_of(queue).resolve_with(partial(self._import_and_declare, name))
 
     def read_result(self, id: str) -> "TaskResult[Any]":
         self.prepare_to_read()
         for name, queue in self.queues.items():
+            attempts = self._attempts[name]
             try:
-                job = queue.job(id)
-                return read_result(self._find_task(job, name), job, self._attempts[name])
+                call = attempts.find_call(id.encode(errors="backslashreplace").decode())
+                job = queue.job(id) if call is None else eventlog.JobRef(state_of(queue).outcomes, id, *call)
+                return read_result(self._find_task(job, name), job, attempts)
             except eventlog.Error as error:
                 if error.reason != "UNKNOWN_JOB":
                     raise
         raise TaskResultDoesNotExist(id)
+
+    def _home_of(self, task: "Task[..., Any]") -> str:
+        return self.options.queue_for(task.queue_name, task.priority)
+
+    def _import_and_declare(self, queue_name: str, path: str) -> None:
+        try:
+            self.declare(import_task(path, may_be_alias=True), queue_name, alias=path)
+        except ImproperlyConfigured:
+            pass  # the worker reports an unknown task
+        except Exception:
+            logging.getLogger("eventlog").exception("cannot import the task %s", path)
 
     def _await_enqueued_jobs(self) -> None:
         self.prepare_to_read()
@@ -163,7 +190,7 @@ class Store:
         if (declared := self._tasks.get((queue_name, path))) is not None:
             return declared[0].task
         try:
-            return self._bind(import_task(path), queue_name)
+            return self._bind(import_task(path, may_be_alias=True), queue_name)
         except ImproperlyConfigured as error:
             raise TaskResultDoesNotExist(f"the task of job {job.id} is unknown: {error}") from error
 

@@ -10,11 +10,12 @@ from django.core.exceptions import ImproperlyConfigured
 from django.utils import timezone
 
 import eventlog
+from eventlog.django._call_options import CallOptions
 from eventlog.django._connections import close_before_fork
 from eventlog.django._discovery import discover_tasks, import_task
 from eventlog.django._framework import BaseTaskBackend, Task, TaskResult, TaskResultStatus, task_enqueued
 from eventlog.django._options import Options
-from eventlog.django._results import new_result, update
+from eventlog.django._results import for_project, new_result, update
 from eventlog.django._store import Store
 
 _T = TypeVar("_T")
@@ -23,7 +24,7 @@ _T = TypeVar("_T")
 class EventlogBackend(BaseTaskBackend):
     """Stores each Django queue in the job queue `django.<name>` of a log, which it opens on first use.
 
-    Priorities are not supported: workers poll the queues in order instead.
+    Workers poll the queues in order. The option 'priorities' maps the priority of a task to a queue.
     """
 
     supports_defer = True
@@ -32,6 +33,7 @@ class EventlogBackend(BaseTaskBackend):
 
     def __init__(self, alias: str, params: dict[str, Any]) -> None:
         self._options = Options.parse(alias, params)
+        self.supports_priority = bool(self._options.priorities)
         super().__init__(alias, params)
 
     @property
@@ -60,23 +62,29 @@ class EventlogBackend(BaseTaskBackend):
         if at is not None and timezone.is_naive(at):
             at = timezone.make_aware(at, timezone.get_default_timezone())
 
+        store = self._store
+        options = CallOptions(store.now(), task.queue_name, task.priority, task.run_after)
+
         def on_enqueued(id: str) -> None:
-            update(result, id=id, enqueued_at=timezone.now())
+            update(result, id=id, enqueued_at=for_project(options.enqueued_at))
             task_enqueued.send(type(self), task_result=result)
 
-        store = self._store
-        declared = store.declare(task, task.queue_name).options(at=at)
+        queue_name = self._options.queue_for(task.queue_name, task.priority)
+        declared = store.declare(task, queue_name).options(at=at, headers=options.to_headers())
         update(result, id=store.enqueue(declared, result.args, result.kwargs, on_enqueued))
         return result
 
     def get_result(self, result_id: str) -> "TaskResult[Any]":
         return self._store.read_result(str(result_id))
 
-    def work(self, queues: Sequence[str] = (), *, burst: bool = False, **capacity: Any) -> None:
+    def work(
+        self, queues: Sequence[str] = (), *, burst: bool = False, worker_id: str | None = None, **capacity: Any
+    ) -> None:
         """Runs a worker for these queues or for all, as `manage.py eventlog_worker` does.
 
-        burst: returns when no job is due. The other arguments are those of `Log.run`. With a log in memory, the tasks
-        use the caller's database connections.
+        burst: returns when no job is due. worker_id: for `TaskResult.worker_ids`; by default the host and the process
+        ID. The other arguments are those of `Log.run`. With a log in memory, the tasks use the caller's database
+        connections.
         """
         names = [self._check_queue(name) for name in dict.fromkeys(queues)] or self._options.queues
         if not (tasks := discover_tasks(self._options)):
@@ -87,6 +95,8 @@ class EventlogBackend(BaseTaskBackend):
         for name in names:
             for task in tasks:
                 store.declare(task, name)
+        store.import_unknown_tasks()
+        store.worker_id = worker_id
         store.prepare_to_read()
         opened = [store.open_queue(name, timeout=0 if burst else None) for name in names]
         if capacity.get("processes") is not None:
@@ -95,7 +105,7 @@ class EventlogBackend(BaseTaskBackend):
             close_before_fork()
         sharing = store.connections.sharing() if self._options.uses_memory() else nullcontext()
         with sharing, store.bursting() if burst else nullcontext():
-            store.log.run(*opened, **capacity)
+            store.log.run(*opened, **self._options.import_hooks() | capacity)
 
     def clear(self, *, now: datetime | None = None) -> None:
         """For tests: replaces the log in memory with an empty one. With `now`, only `log.advance` moves its clock."""
@@ -113,7 +123,7 @@ class EventlogBackend(BaseTaskBackend):
                 log.queue("defaults").task(name="defaults", time_limit=self._options.defaults["time_limit"])
                 for subject in self._options.tasks:
                     task = import_task(subject)
-                    store.declare(task, self._check_queue(task.queue_name))
+                    store.declare(task, self._check_queue(self._options.queue_for(task.queue_name, task.priority)))
         except (ImproperlyConfigured, ImportError, TypeError, ValueError) as error:
             return [checks.Error(f"{subject}: {error}", obj=f"TASKS[{self.alias!r}]", id="eventlog.E001")]
         return []

@@ -2,6 +2,8 @@ import asyncio
 import os
 import signal
 import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 
 from asgiref.sync import sync_to_async
@@ -11,6 +13,12 @@ import eventlog
 from shop.framework import tasks
 
 calls: list[object] = []
+
+
+@contextmanager
+def hook(job: eventlog.Job) -> Iterator[None]:
+    calls.append("hook")
+    yield
 
 
 @tasks.task

@@ -4,6 +4,7 @@ import copy
 import logging
 from datetime import UTC, datetime, timedelta
 from functools import partial
+from io import StringIO
 from typing import Any
 
 from asgiref.sync import async_to_sync
@@ -110,8 +111,43 @@ class BackendTest(TestCase):
     def test_a_rejection_or_an_unstorable_value_is_not_retried(self) -> None:
         results = [reject.enqueue(), unstorable.enqueue(False), unstorable.enqueue(True)]
         work(*results)
-        for result in results:
-            self.assertEqual((result.status, result.errors[0].exception_class), ("FAILED", eventlog.Reject))
+        for result, kind in zip(results, [eventlog.Reject, TypeError, ValueError], strict=True):
+            self.assertEqual((result.status, result.errors[0].exception_class, result.attempts), ("FAILED", kind, 1))
+
+    def test_a_stored_result_equals_the_one_from_enqueue(self) -> None:
+        result = add.using(run_after=NOON + HOUR, queue_name="urgent").enqueue(1, 2)
+        self.assertEqual(backend.get_result(result.id), result)
+
+    def test_a_priority_selects_a_queue(self) -> None:
+        with with_options(priorities={"urgent": range(1, 101)}):
+            backend.clear(now=NOON)
+            note.using(priority=-1).enqueue("low")
+            result = note.using(priority=10).enqueue("high")
+            work()
+            self.assertEqual(calls, ["high", "low"])
+            self.assertEqual(backend.get_result(result.id).task, note.using(priority=10))
+
+    def test_a_job_runs_under_an_alias_of_its_task(self) -> None:
+        queue = backend.queue()
+        offset = queue.put("[[1, 2], {}]", headers={"task": "shop.tests.add", "__job.enqueued": "0"})
+        [job] = queue.jobs()
+        work()
+        self.assertEqual((offset, add.get_result(job.id).return_value), (0, 3))
+
+    def test_a_result_is_kept_from_the_end_of_its_job(self) -> None:
+        result = add.using(run_after=NOON + 60 * 24 * HOUR).enqueue(1, 2)
+        for days in (20, 20, 20, 1, 1, 1):
+            work(after=days * 24 * HOUR)
+        self.assertEqual(list(backend.log.read("django.default")), [])
+        self.assertEqual((add.get_result(result.id).return_value, add.get_result(result.id).args), (3, [1, 2]))
+
+    def test_the_worker_reports_its_start_and_calls_the_hook(self) -> None:
+        logging.disable(logging.NOTSET)
+        with with_options(around="shop.tasks.hook"):
+            result, output = note.enqueue("task"), StringIO()
+            call_command("eventlog_worker", "--burst", "--worker-id=web-1", stdout=output)
+            self.assertEqual((note.get_result(result.id).worker_ids, calls), (["web-1"], ["hook", "task"]))
+        self.assertRegex(output.getvalue(), r"starts with threads=1\n(.*\n)*queue django.default: .*shop.tasks.note")
 
     def test_a_cancelled_job_has_failed(self) -> None:
         result = note.enqueue(1)
@@ -181,6 +217,8 @@ class BackendTest(TestCase):
             ({"tasks": ["shop.tasks.add"]}, "must be a dict"),
             ({"imports": "shop.tasks"}, "must be a list of names"),
             ({"in_memory": "no"}, "must be True, False or None"),
+            ({"priorities": {"other": range(1, 5)}}, "not in QUEUES"),
+            ({"priorities": {"urgent": range(5), "default": range(4, 9)}}, "priority 4 to two queues"),
             ({"queues": []}, "must list the queues"),
         ]:
             with self.subTest(options), with_options(**options):

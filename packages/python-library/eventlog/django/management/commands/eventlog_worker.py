@@ -1,18 +1,21 @@
 """`manage.py eventlog_worker`."""
 
+import logging
 import os
 import threading
-from argparse import ArgumentParser
-from contextlib import suppress
+from argparse import ArgumentParser, ArgumentTypeError
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager, suppress
 from typing import Any
 
 from django.core.exceptions import ImproperlyConfigured
 from django.core.management.base import BaseCommand, CommandError
 
-from eventlog.django._framework import task_backends
+from eventlog.django._framework import TASKS_LOGGER, task_backends
 from eventlog.django.backend import EventlogBackend
 
 _EXIT_SECONDS = 3.0
+_MAX_WORKER_ID = 64  # as in Django
 
 
 class Command(BaseCommand):
@@ -27,6 +30,7 @@ class Command(BaseCommand):
         add("--concurrency", type=int, metavar="N", help="how many async tasks run at a time, without using --threads")
         add("--max-jobs", type=int, metavar="N", help="replace a child after N jobs, or exit without --processes")
         add("--burst", action="store_true", help="exit when no job is due")
+        add("--worker-id", type=_worker_id, metavar="ID", help="for TaskResult.worker_ids (default: HOST:PID)")
 
     def run_from_argv(self, argv: list[str]) -> None:
         try:
@@ -42,9 +46,33 @@ class Command(BaseCommand):
         alias = options["backend"]
         if alias not in task_backends or not isinstance(backend := task_backends[alias], EventlogBackend):
             raise CommandError(f"TASKS[{alias!r}] must have the BACKEND eventlog.django.backend.EventlogBackend")
-        names = ("queues", "burst", "threads", "processes", "concurrency", "max_jobs")
+        names = ("queues", "burst", "threads", "processes", "concurrency", "max_jobs", "worker_id")
         try:
-            with suppress(KeyboardInterrupt):
+            with suppress(KeyboardInterrupt), self._printing_log(options["verbosity"]):
                 backend.work(**{name: options[name] for name in names})
         except (ImproperlyConfigured, ValueError) as error:
             raise CommandError(error) from error
+
+    @contextmanager
+    def _printing_log(self, verbosity: int) -> Iterator[None]:
+        """Prints the messages below WARNING of the loggers that the settings have not configured."""
+        printer = logging.StreamHandler(self.stdout)
+        printer.addFilter(lambda record: record.levelno < logging.WARNING)
+        with ExitStack() as undo:
+            for logger in map(logging.getLogger, ("eventlog", TASKS_LOGGER) if verbosity > 0 else ()):
+                if logger.handlers or logger.level != logging.NOTSET or logging.root.handlers:
+                    continue
+                # Python uses its last resort for warnings only if there is no other handler.
+                for handler in (printer, None if logger.hasHandlers() else logging.lastResort):
+                    if handler is not None:
+                        logger.addHandler(handler)
+                        undo.callback(logger.removeHandler, handler)
+                logger.setLevel(logging.INFO if verbosity == 1 else logging.DEBUG)
+                undo.callback(logger.setLevel, logging.NOTSET)
+            yield
+
+
+def _worker_id(text: str) -> str:
+    if not 0 < len(text) <= _MAX_WORKER_ID:
+        raise ArgumentTypeError(f"a worker ID must have 1 to {_MAX_WORKER_ID} characters")
+    return text
