@@ -39,7 +39,7 @@ from eventlog._jobs.job_ref import JobCounts, JobRef, JobState
 from eventlog._jobs.task import Task, TrackedTask
 from eventlog._topics.consumer import Consumer
 from eventlog._topics.topic import NEW, NO_RECORD, Topic
-from eventlog._worker.attempt import Hook
+from eventlog._worker.attempt import ChildHook, Hook
 
 __version__: Final[str] = _core.VERSION
 
@@ -49,6 +49,7 @@ __all__ = [
     "NO_RECORD",
     "Backlog",
     "Bytes",
+    "ChildHook",
     "Closed",
     "Conflict",
     "Consumer",

@@ -7,10 +7,12 @@
 #include <string>
 #include <vector>
 
+#include "eventlog/dead_jobs.h"
 #include "eventlog/job_queue.h"
 #include "eventlog/redrive.h"
 #include "log.h"
 #include "queue.h"
+#include "records.h"
 
 namespace eventlog::python {
 namespace {
@@ -59,15 +61,46 @@ void BindJobDescription(nb::module_& module) {
       });
 }
 
+void OpenDeadJobs(DeadJobs* dead, OpenLog& open, const std::string& group,
+                  const std::string& topic) {
+  new (dead) DeadJobs(&open.log, {.group = group, .topic = topic});
+}
+
+void BindDeadJobs(nb::module_& module) {
+  using Ids = const std::vector<std::string>&;
+  nb::class_<DeadJob>(module, "DeadJob")
+      .def_ro("job", &DeadJob::job)
+      .def_prop_ro(
+          "details",
+          [](const DeadJob& dead) { return nb::bytes(dead.details.data(), dead.details.size()); })
+      .def_prop_ro("letter", [](const DeadJob& dead) {
+        return ReadRecord(NewOrigin(dead.letter.topic, dead.letter.partition), dead.letter);
+      });
+  nb::class_<DeadJobs>(module, "DeadJobs")
+      .def("__init__", OpenDeadJobs, nb::keep_alive<1, 2>())
+      .def("list",
+           [](const DeadJobs& dead, std::size_t limit, const std::string& after) {
+             return Run([&] { return dead.List(limit, after); });
+           })
+      .def("find", [](const DeadJobs& dead,
+                      const std::string& id) { return Run([&] { return dead.Find(id); }); })
+      .def("count", [](const DeadJobs& dead) { return Run([&] { return dead.Count(); }); })
+      .def("retry", [](const DeadJobs& dead, Ids ids) { Run([&] { return dead.Retry(ids); }); })
+      .def("discard", [](const DeadJobs& dead, Ids ids) { Run([&] { return dead.Discard(ids); }); })
+      .def("purge", [](const DeadJobs& dead) { return Run([&] { return dead.Purge(); }); });
+}
+
 }  // namespace
 
 void BindJobs(nb::module_& module) {
   module.attr("OUTCOME_STATE_HEADER") = ToText(JobQueue::kStateHeader);
   module.attr("OUTCOME_TRIES_HEADER") = ToText(JobQueue::kDeliveryCountHeader);
+  module.attr("IMMEDIATE_HEADER") = ToText(JobQueue::kImmediateHeader);
   module.def("redrive", RedriveJobs);
   module.def("outcome_topic_of",
              [](const std::string& group) { return JobQueue::OutcomeTopicOf(group); });
   BindJobDescription(module);
+  BindDeadJobs(module);
   nb::class_<JobQueue>(module, "Jobs")
       .def("__init__", OpenJobs, nb::keep_alive<1, 2>())
       .def("id_of", [](const JobQueue& jobs, const Hold& hold) { return jobs.IdOf(hold.job()); })

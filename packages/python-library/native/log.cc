@@ -63,17 +63,6 @@ nb::dict Committed(OpenLog& open, const std::string& group) {
   return offsets;
 }
 
-// Like Committed, but asks the owner. A guest can read a commit before the owner has applied it.
-nb::dict Applied(OpenLog& open, const std::string& group) {
-  nb::dict offsets;
-  const GroupDescription described = Run([&] { return open.log.DescribeGroup(group); });
-  for (const auto& partition : described.partitions) {
-    const TopicPartitionOffset& one = partition.committed;
-    offsets[nb::make_tuple(ToText(one.topic), one.partition)] = one.offset;
-  }
-  return offsets;
-}
-
 int64_t Lag(OpenLog& open, const std::string& group) {
   const GroupDescription described = Run([&] { return open.log.DescribeGroup(group); });
   int64_t lag = 0;
@@ -173,7 +162,6 @@ void BindLog(nb::module_& module) {
       .def("topic_settings", TopicSettings)
       .def("fetch", Fetch)
       .def("committed", Committed)
-      .def("applied", Applied)
       .def("positions",
            [](OpenLog& open, Name group) {
              return Run([&] { return open.log.CommittedOffsets(group); });

@@ -68,14 +68,18 @@ void Hold::Release(double seconds) {
   MarkAcknowledged();
 }
 
-void Hold::Reject(const std::string& reason) {
-  Run([&] { return queue_->Reject(job(), reason); });
+void Hold::Reject(const std::string& reason, const std::string& details) {
+  Run([&] { return queue_->Reject(job(), reason, details); });
   MarkAcknowledged();
 }
 
-void Hold::GiveBack() {
-  Run([&] { return queue_->GiveBack(job()); });
+void Hold::GiveBack(double seconds) {
+  Run([&] { return queue_->GiveBack(job(), absl::Seconds(seconds)); });
   MarkAcknowledged();
+}
+
+void Hold::Exempt() {
+  Run([&] { return queue_->ExemptFromIsolation(job()); });
 }
 
 void BindQueue(nb::module_& module) {
@@ -85,7 +89,8 @@ void BindQueue(nb::module_& module) {
       .def("accept", &Hold::Accept)
       .def("release", &Hold::Release)
       .def("reject", &Hold::Reject)
-      .def("give_back", &Hold::GiveBack);
+      .def("give_back", &Hold::GiveBack)
+      .def("exempt", &Hold::Exempt);
   nb::class_<QueueConsumer>(module, "Queue")
       .def(nb::init<OpenLog&, const std::string&, const std::string&, int32_t, double>(),
            nb::keep_alive<1, 2>())

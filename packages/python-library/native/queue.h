@@ -23,8 +23,9 @@ class Hold {
   const RecordView& job() const { return records_[0]; }
   void Accept();
   void Release(double seconds);
-  void Reject(const std::string& reason);
-  void GiveBack();
+  void Reject(const std::string& reason, const std::string& details);
+  void GiveBack(double seconds);
+  void Exempt();
   void MarkAcknowledged() { is_acknowledged_ = true; }
 
  private:

@@ -4,6 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include "eventlog/job_queue.h"
+
 namespace eventlog::python {
 namespace {
 
@@ -50,8 +52,11 @@ Headers ToHeaders(nb::handle from) {
 
 nb::dict ToDict(const Headers& headers) {
   nb::dict dict;
-  for (const Header& header : headers.view())
+  for (const Header& header : headers.view()) {
+    // An application that copied this header to a delayed job would cancel the delay.
+    if (header.key == JobQueue::kImmediateHeader) continue;
     dict[ToText(header.key)] = ToBytes(header.value.view());
+  }
   return dict;
 }
 

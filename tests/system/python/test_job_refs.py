@@ -234,8 +234,7 @@ def test_an_id_survives_a_redrive_after_retention_has_deleted_the_job() -> None:
         ref = jobs.task(name="f")(lambda: 1 / 0).options().put()
         jobs.run()
         log.topic("jobs")._native.delete_records(0, 1)
-        with raises("UNKNOWN_JOB", "record"):
-            print(ref.args)
+        assert ref.task == "f"  # from the dead letter
         assert (ref.state, jobs.redrive(), ref.state, ref.task) == ("dead", 1, "waiting", "f")
 
 

@@ -71,7 +71,7 @@ def test_exception_of_a_failed_write_does_not_hold_its_job(log: Log, monkeypatch
     jobs, results = log.queue("jobs", backoff=0.001, timeout=LONG), log.topic("results", key_index=True)
     jobs.put("x")
 
-    def fail_to_retry(job: Job) -> None:
+    def fail_to_retry(job: Job, delay: float) -> None:
         raise eventlog.Error("the disk is full", "DISK_FULL")
 
     def work(job: Job) -> None:

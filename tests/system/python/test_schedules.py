@@ -1,17 +1,18 @@
 """Tests of scheduled tasks: which ticks exist, and that each is enqueued exactly once."""
 
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
+from zoneinfo import ZoneInfo
 
 import pytest
 
 import eventlog
 from eventlog import _core
+from eventlog._api.queue import state_of
 from eventlog._jobs.schedule import parse_schedule
-from eventlog._topics.topic import log_of
 from eventlog._worker.ticker import ScheduledTask, Ticker
 from processes import Process, Processes, eventually, raises
 from test_pages import Terminal, read
@@ -31,9 +32,8 @@ def start_ticker(log: eventlog.Log, value: str = "job", **options: Any) -> Ticke
     """Does what a worker does when it starts. Unlike a queue, it can declare one task in several versions."""
     schedule = parse_schedule(**NO_OPTIONS | options)
     assert schedule is not None
-    ticker = Ticker(
-        log_of(log.topic("jobs")), [ScheduledTask(log.topic("jobs"), "report", schedule, value, {"task": "report"})]
-    )
+    queue = state_of(log.queue("jobs"))
+    ticker = Ticker(queue.log, [ScheduledTask(queue, "report", schedule, value, {"task": "report"})])
     ticker.tick()
     return ticker
 
@@ -97,6 +97,22 @@ def test_daylight_saving_changes(start: str, cron: str, expected: list[str], wor
                 start_ticker(log, **options)
         ticker.tick()
         assert days_and_times(log) == expected
+
+
+@pytest.mark.parametrize("start", ["2030-04-06T10:00Z", "2030-10-05T10:00Z"])
+@pytest.mark.parametrize("cron", ["0 * * * *", "*/20 * * * *", "15 */2 * * *", "* 2 * * *"])
+def test_a_change_by_half_an_hour_misses_no_tick(start: str, cron: str) -> None:
+    zone, first = ZoneInfo("Australia/Lord_Howe"), datetime.fromisoformat(start)
+    rules: dict[str, Callable[[datetime], bool]] = {
+        "0 * * * *": lambda time: time.minute == 0,
+        "*/20 * * * *": lambda time: time.minute % 20 == 0,
+        "15 */2 * * *": lambda time: time.minute == 15 and time.hour % 2 == 0,
+        "* 2 * * *": lambda time: time.hour == 2,
+    }
+    with eventlog.memory(now=first) as log:
+        run_for(log, 10 * HOUR, start_ticker(log, cron=cron, zone=zone.key, missed="all"))
+        minutes = (first + number * MINUTE for number in range(1, 601))
+        assert ticks(log) == [time for time in minutes if rules[cron](time.astimezone(zone))]
 
 
 def test_a_first_start_in_the_repeated_hour_does_not_run_a_past_tick() -> None:

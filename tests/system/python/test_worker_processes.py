@@ -1,7 +1,9 @@
 """Workers that run their jobs in child processes."""
 
 import os
+import pty
 import signal
+import sys
 import textwrap
 from functools import partial
 from pathlib import Path
@@ -82,7 +84,7 @@ def test_a_time_limit_kills_the_job_and_its_subprocesses(directory: Path, proces
     )
     assert worker.finish() == (0, "next\n")  # a surviving `sleep` would keep the output open
     with eventlog.open(directory) as log:
-        assert dead_reasons(log) == ["TimeLimitExceeded: the process was killed after 1 s"]
+        assert dead_reasons(log) == ["TimeLimitExceeded: the process was killed 5 s after the time limit"]
 
 
 def test_children_are_replaced_after_max_jobs_and_return_results(processes: Processes) -> None:
@@ -183,3 +185,146 @@ def test_children_and_their_subprocesses_die_with_their_worker(processes: Proces
     pids = [int(pid) for pid in worker.line().split()]
     worker.kill()
     eventually(lambda: all(map(has_ended, pids)))
+
+
+MODES = ["threads=1", "processes=1"]
+
+
+@pytest.mark.parametrize("mode", MODES)
+def test_a_log_handler_receives_the_type_chain_and_frames_of_an_exception(processes: Processes, mode: str) -> None:
+    worker = start(
+        processes,
+        f"""
+        import traceback
+        class Tracker(logging.Handler):
+            def emit(self, record):
+                error = record.exc_info[1]
+                last = traceback.extract_tb(error.__traceback__)[-1]
+                print(type(error).__name__, error, last.name, last.lineno, error.__notes__, repr(error.__cause__))
+        logging.root.addHandler(Tracker())
+        class Declined(Exception):  # unpickling would fail
+            def __init__(self, card, why):
+                super().__init__(why)
+        @jobs.task(tries=1)
+        def bill():
+            try:
+                {{}}['price']
+            except KeyError as cause:
+                (error := Declined(7, 'no price')).add_note('a note')
+                raise error from cause
+        bill.put()
+        jobs.run({mode})
+        [dead] = jobs.jobs('dead')
+        print("KeyError: 'price'" in dead.traceback, 'in bill' in dead.traceback)
+        """,
+    )
+    assert worker.finish() == (0, "Declined no price bill 25 ['a note'] KeyError('price')\nTrue True\n")
+
+
+@pytest.mark.parametrize("mode", ["threads=1", "processes=1, max_jobs=2"])
+def test_buffered_output_and_exit_handlers_survive(directory: Path, processes: Processes, mode: str) -> None:
+    worker = start(
+        processes,
+        f"""
+        import atexit, logging.handlers, queue
+        from concurrent.futures import ThreadPoolExecutor
+        out = logging.StreamHandler(sys.stdout)
+        buffered, queued = logging.getLogger('buffered'), logging.getLogger('queued')
+        buffered.addHandler(logging.handlers.MemoryHandler(100, target=out))
+        listener = logging.handlers.QueueListener(queue.Queue(), out)
+        queued.addHandler(logging.handlers.QueueHandler(listener.queue))
+        listener.start()
+        atexit.register(listener.stop)
+        atexit.register(print, 'worker-exit')
+        buffered.warning('worker-record')
+        kept = []
+        @jobs.task
+        def work():
+            buffered.warning('buffered')
+            queued.warning('queued')
+            atexit.register(os.write, 1, b'exit\\n')
+            kept.extend([open(directory + '.out', 'a'), ThreadPoolExecutor()])
+            kept[-2].write('x')
+            kept[-1].submit(lambda: time.sleep(0.05) or os.write(1, b'thread\\n'))
+        for _ in range(3):
+            work.put()
+        jobs.run({mode})
+        """,
+    )
+    code, output = worker.finish()
+    assert code == 0
+    assert sorted(output.split()) == sorted(
+        ["buffered", "queued", "exit", "thread"] * 3 + ["worker-exit", "worker-record"]
+    )
+    assert Path(f"{directory}.out").read_text() == "xxx"
+
+
+def test_a_hook_encloses_each_child_and_its_failure_uses_no_try(processes: Processes) -> None:
+    worker = start(
+        processes,
+        """
+        import contextlib
+        @contextlib.contextmanager
+        def hook():
+            print('start')
+            yield
+            print('end')
+        @jobs.task(tries=1)
+        def work():
+            print('job')
+        for _ in range(3):
+            work.put()
+        try:
+            jobs.run(processes=1, around_child=lambda: 1 / 0)
+        except Exception as error:
+            print(repr(error.__cause__))
+        jobs.run(processes=1, max_jobs=2, around_child=hook)
+        """,
+    )
+    assert worker.finish() == (0, "ZeroDivisionError('division by zero')\nstart\njob\njob\nend\nstart\njob\nend\n")
+
+
+def test_a_time_limit_runs_the_cleanup_of_a_blocked_task(directory: Path, processes: Processes) -> None:
+    worker = start(
+        processes,
+        """
+        import subprocess
+        @jobs.task(tries=1, time_limit=0.2)
+        def stuck():
+            subprocess.Popen(['sleep', '1000'])
+            try:
+                time.sleep(1000)
+            finally:
+                print('cleanup')
+        stuck.put()
+        jobs.run(processes=1)
+        """,
+    )
+    assert worker.finish() == (0, "cleanup\n")  # a surviving `sleep` would keep the output open
+    with eventlog.open(directory) as log:
+        assert dead_reasons(log) == ["TimeLimitExceeded: the task has reached its time limit"]
+
+
+IN_TERMINAL = """
+import eventlog, fcntl, os, subprocess, sys, termios
+terminal = os.open(sys.argv[2], os.O_RDWR)
+fcntl.ioctl(terminal, termios.TIOCSCTTY, 0)
+jobs = eventlog.open(sys.argv[1]).queue('jobs', timeout=0)
+jobs.put('x')
+script = 'stty -echo && read line && echo $line && grep -E "^Sig(Blk|Ign)" /proc/self/status'
+jobs.run(lambda job: subprocess.run(script, shell=True, stdin=terminal, check=True), {})
+"""
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
+def test_a_program_that_a_task_starts_has_the_same_terminal_and_signals(directory: Path, processes: Processes) -> None:
+    outputs = []
+    for mode in MODES:
+        ours, theirs = pty.openpty()
+        os.write(ours, b"typed\n")
+        outputs.append(
+            processes.run(sys.executable, "-c", IN_TERMINAL.format(mode), directory, os.ttyname(theirs)).finish()
+        )
+        os.close(theirs)
+        os.close(ours)
+    assert outputs[0] == outputs[1] and outputs[0][1].startswith("typed\n")

@@ -38,10 +38,12 @@ from eventlog._topics.log_state import LogState
 from eventlog._topics.retention import keep_jobs, warn_if_jobs_expire
 from eventlog._topics.session import Session, Sessions
 from eventlog._topics.topic import Topic, alter_topic, open_topic
-from eventlog._worker.attempt import Handling, Hook
+from eventlog._worker.attempt import ChildHook, Handling, Hook
 from eventlog._worker.run import Capacity, Run
 
 _MAX_TRIES = 1_000_000
+
+open_replacements: "list[Callable[[str], Log]]" = []  # see eventlog.testing
 
 
 class Log:
@@ -158,6 +160,7 @@ class Log:
         backoff: Duration | None = None,
         timeout: Duration | None = None,
         keep: Duration | None = None,
+        unknown_task_timeout: Duration | None = None,
     ) -> Queue:
         """Opens a job queue, creating its topic if necessary. `group` defaults to the topic's name plus ".workers".
 
@@ -165,6 +168,8 @@ class Log:
         it goes to the topic `<group>.dead-letters`. Both default to the values that this process has last passed for
         this queue, or else to one second and 20. timeout: as for `consumer`. keep: finished jobs and their outcomes
         are deleted after at least this time, and unfinished jobs never. The log stores it; None changes nothing.
+        unknown_task_timeout: a job becomes a dead letter once workers have lacked its task for this long. The last
+        value that this process has passed applies, or else eight hours.
         """
         check_name(topic, "topic")
         group = f"{topic}.workers" if group is None else check_name(group, "group")
@@ -172,6 +177,9 @@ class Log:
             check_number(tries, "tries", 1, _MAX_TRIES)
         pause, idle_timeout = None if backoff is None else to_backoff(backoff), to_timeout(timeout)
         retention = None if keep is None else to_seconds(keep, "keep")
+        unknown_seconds = (
+            None if unknown_task_timeout is None else to_seconds(unknown_task_timeout, "unknown_task_timeout")
+        )
         if retention is not None and retention < 0.001:
             raise ValueError(f"keep must be at least a millisecond, not {keep!r}")
         if retention is not None and "," in group:
@@ -184,6 +192,8 @@ class Log:
         warn_if_jobs_expire(self._state, topic, group)
         registry = self._state.queues[topic, group] = Registry.of(self._state.identity, topic, group)
         registry.tries, registry.backoff = tries or registry.tries, pause or registry.backoff
+        if unknown_seconds is not None:
+            registry.unknown_task_timeout = unknown_seconds
         return Queue(QueueState(jobs, group, registry, tries, pause), idle_timeout)
 
     def run(
@@ -194,27 +204,33 @@ class Log:
         concurrency: int | None = None,
         max_jobs: int | None = None,
         around: Hook | None = None,
+        around_child: ChildHook | None = None,
     ) -> None:
         """Runs the tasks of the queues until Ctrl-C or SIGTERM, or until all queues are closed or have timed out.
 
         A queue has the tasks that were declared on any of its `Queue` objects in this process.
 
         A job is taken from a queue only if the earlier queues have none. It is done when its task returns, and is
-        retried after any exception except `Reject`. A job whose task this process lacks is also retried, because
-        during a deployment another process may have it. If the log fails, this raises its `Error`.
+        retried after any exception except `Reject`. A job whose task this process lacks waits for another worker,
+        and uses no try. If the log fails, this raises its `Error`.
 
         threads: how many jobs run at a time. processes: runs each job in one of this many forked children instead; a
         child that crashes or exceeds a time limit is replaced. concurrency: how many `async def` tasks run at a time,
         on the process's shared event loop; without it, each occupies a thread. max_jobs: after this many jobs a child
         is replaced, or without `processes` this returns. around: is called with each job, and returns a context
-        manager that encloses the task.
+        manager that encloses the task. around_child: returns one that encloses all jobs of a child process.
 
         On the main thread, a signal lets the jobs of all runs in the process finish. A second one logs the jobs that
         are still running, and raises `KeyboardInterrupt` or `SystemExit`.
         """
         capacity = Capacity(threads, processes, concurrency, max_jobs)
         states = self._states_of(queues)
-        Run(states, Handling(None, around, shared_loop), capacity, max(map(timeout_of, queues))).run()
+        Run(
+            states,
+            Handling(None, around, shared_loop, around_child=around_child),
+            capacity,
+            max(map(timeout_of, queues)),
+        ).run()
 
     def working(
         self, *queues: Queue, threads: int = 1, concurrency: int | None = None, around: Hook | None = None
@@ -388,6 +404,8 @@ def open(
     if mode == "read" and repair is not None:
         raise ValueError('repair cannot be combined with mode="read"')
     path, seconds = to_path(directory), to_seconds(timeout, "timeout")
+    if open_replacements:
+        return open_replacements[-1](os.fsdecode(os.path.realpath(path)))
     shares = shared and mode != "read" and repair is None
     session = Session(lambda events: _core.Log.open(events, path, mode, shares, may_own, seconds, repair or ""))
     real_path, again = os.path.realpath(path), "read" if mode == "read" else "existing"

@@ -2,25 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
+from datetime import datetime
 from typing import Any, Literal, ParamSpec, TypeVar, overload
 
 from eventlog import _core
-from eventlog._base.arguments import Bytes, Headers, check_choice, check_name, check_number
+from eventlog._base.arguments import Bytes, Headers, check_choice, check_name, check_number, with_defaults
 from eventlog._base.errors import Closed
 from eventlog._base.event_loop import shared_loop
 from eventlog._base.per_process import PerProcess
 from eventlog._base.reader import Reader
 from eventlog._base.time import Duration, to_backoff, to_delay, to_seconds, to_timeout
 from eventlog._base.waiting import in_thread, monotonic, wait, wait_async
-from eventlog._jobs.job import Job, acknowledge, claim_of, is_key_id
+from eventlog._jobs.job import IMMEDIATE, Job, acknowledge, claim_of, is_key_id
 from eventlog._jobs.job_ref import UNFINISHED, JobCounts, JobRef, stored_id_of
 from eventlog._jobs.queue_state import QueueState
 from eventlog._jobs.registry import Definition
 from eventlog._jobs.schedule import parse_schedule
 from eventlog._jobs.task import Task, call_of
 from eventlog._topics.topic import record_at
-from eventlog._worker.attempt import Handling, Hook
+from eventlog._worker.attempt import ChildHook, Handling, Hook
 from eventlog._worker.run import Capacity, Run
 
 _P = ParamSpec("_P")
@@ -54,13 +55,15 @@ class Queue(Reader):
         self, value: Bytes, *, key: Bytes | None = None, headers: Headers | None = None, delay: Duration = 0
     ) -> int:
         """Stores a job, and returns its offset once it is durable. It is not delivered before `delay` has passed."""
-        return self._topic.append(value, key=key, headers=headers, timestamp=self._state.due(to_delay(delay)))
+        headers, due = self._stamp(headers, delay)
+        return self._topic.append(value, key=key, headers=headers, timestamp=due)
 
     def send(
         self, value: Bytes, *, key: Bytes | None = None, headers: Headers | None = None, delay: Duration = 0
     ) -> Awaitable[int]:
         """`put` for asyncio."""
-        return self._topic.send(value, key=key, headers=headers, timestamp=self._state.due(to_delay(delay)))
+        headers, due = self._stamp(headers, delay)
+        return self._topic.send(value, key=key, headers=headers, timestamp=due)
 
     @overload
     def task(self, function: Callable[_P, _R], /) -> Task[_P, _R]: ...
@@ -77,6 +80,7 @@ class Queue(Reader):
         every: Duration | None = None,
         zone: str | None = None,
         missed: str | None = None,
+        overlap: bool = True,
     ) -> Callable[[Callable[_P, _R]], Task[_P, _R]]: ...
     def task(
         self,
@@ -91,6 +95,7 @@ class Queue(Reader):
         every: Duration | None = None,
         zone: str | None = None,
         missed: str | None = None,
+        overlap: bool = True,
     ) -> Task[_P, _R] | Callable[[Callable[_P, _R]], Task[_P, _R]]:
         """Registers a function as a task of this queue: `@mails.task` or `@mails.task(tries=5)`.
 
@@ -98,6 +103,7 @@ class Queue(Reader):
         name that another function has in this queue raises `ValueError`. tries: at most the queue's. backoff: at least
         the queue's. time_limit: a try that takes longer fails with `TimeLimitExceeded`. cron or every: the workers
         enqueue the task on this schedule, in the time zone `zone`; `missed` selects what happens after downtime.
+        overlap: with False, a tick is skipped while the previous one is unfinished.
         """
         if tries is not None:
             check_number(tries, "tries", 1, 1_000_000)
@@ -105,7 +111,7 @@ class Queue(Reader):
         limit = None if time_limit is None else to_seconds(time_limit, "time_limit")
         if limit == 0:
             raise ValueError("time_limit must be more than 0")
-        schedule = parse_schedule(cron=cron, every=every, zone=zone, missed=missed)
+        schedule = parse_schedule(cron=cron, every=every, zone=zone, missed=missed, overlap=overlap)
 
         def add(function: Callable[_P, _R]) -> Task[_P, _R]:
             if not callable(function):
@@ -128,6 +134,7 @@ class Queue(Reader):
         concurrency: int | None = None,
         max_jobs: int | None = None,
         around: Hook | None = None,
+        around_child: ChildHook | None = None,
     ) -> None:
         """`Log.run` for this queue. With `function`, calls it with each job instead of running tasks.
 
@@ -137,7 +144,7 @@ class Queue(Reader):
             raise TypeError(f"run takes a function, not {type(function).__name__}; for a thread count, use threads=")
         handler = None if function is None else Definition("", function, _is_async(function))
         capacity = Capacity(threads, processes, concurrency, max_jobs)
-        handling = Handling(handler, around, shared_loop, only_own_tasks=bool(self._state.own_tasks))
+        handling = Handling(handler, around, shared_loop, bool(self._state.own_tasks), around_child)
         Run([self._state], handling, capacity, self._timeout).run()
 
     def take(self, timeout: Duration | None = 0) -> Job | None:
@@ -160,14 +167,21 @@ class Queue(Reader):
 
     def jobs(
         self,
-        state: Literal["delayed", "waiting", "running"] | None = None,
+        state: Literal["delayed", "waiting", "running", "dead"] | None = None,
         *,
         limit: int = 100,
         after: JobRef[Any] | str | None = None,
     ) -> list[JobRef[Any]]:
-        """Returns unfinished jobs, oldest first. For the next page, pass the last job or its ID as `after`."""
-        check_choice(state, "state", *UNFINISHED, None)
+        """Returns the unfinished or the dead jobs, oldest first. For the next page, pass the last job as `after`."""
+        check_choice(state, "state", *UNFINISHED, "dead", None)
         check_number(limit, "limit", 1)
+        if state == "dead":
+            return [
+                JobRef(
+                    self._outcomes, key if is_key_id(key := dead.letter.key) else dead.job.id, dead.letter, dead.job.id
+                )
+                for dead in self._outcomes.dead.list(limit, "" if after is None else self._stored_ids([after])[0])
+            ]
         last = after if after is None or isinstance(after, JobRef) else self.job(after)
         found = self._outcomes.jobs.list(state, limit, "" if last is None else stored_id_of(last))
         records = (record_at(self._topic, job.partition, job.offset) for job in found)
@@ -181,20 +195,34 @@ class Queue(Reader):
         """Counts the unfinished jobs. The cost grows with their number."""
         return JobCounts(*self._outcomes.jobs.count())
 
+    def count_dead(self) -> int:
+        """Counts the dead jobs. The cost grows with their number."""
+        return self._outcomes.dead.count()
+
     def purge(self) -> int:
         """Cancels all delayed and waiting jobs, and returns their number. Workers may be running."""
         return self._outcomes.jobs.purge()
 
-    def redrive(self) -> int:
-        """Moves the current dead letters back to the queue, and returns their number. Each keeps its ID.
+    def redrive(self, jobs: Iterable[JobRef[Any] | str] | None = None) -> int:
+        """Moves these dead jobs, or all current ones, back to the queue, and returns their number. Each keeps its ID.
 
-        Their tries start again. A job that fails again during the call stays a dead letter. Raises `Error`
-        ("GROUP_ACTIVE") while another redrive is running.
+        Their tries start again. A job that fails again during the call stays a dead letter. Raises `Error`:
+        "UNKNOWN_JOB" if one of `jobs` is not dead, and "GROUP_ACTIVE" while another call changes the dead jobs.
         """
         outcomes = self._outcomes
         if f"{outcomes.group}.dead-letters" in outcomes.log.native.topics():
             outcomes.open()  # only a group that records outcomes keeps its IDs
-        return _core.redrive(outcomes.log.native, outcomes.group, self._topic.name, False)
+        if jobs is None:
+            return _core.redrive(outcomes.log.native, outcomes.group, self._topic.name, False)
+        outcomes.dead.retry(ids := self._stored_ids(jobs))
+        return len(ids)
+
+    def discard(self, jobs: Iterable[JobRef[Any] | str] | None = None) -> int:
+        """Removes these dead jobs, or all of them, and returns their number. Raises the same errors as `redrive`."""
+        if jobs is None:
+            return self._outcomes.dead.purge()
+        self._outcomes.dead.discard(ids := self._stored_ids(jobs))
+        return len(ids)
 
     def __iter__(self) -> Iterator[Job]:
         try:
@@ -216,6 +244,16 @@ class Queue(Reader):
         self._state.close()
         if (membership := self._membership.peek()) is not None:
             membership.close()
+
+    def _stamp(self, headers: Headers | None, delay: Duration) -> tuple[Headers | None, datetime | None]:
+        due = self._state.due(to_delay(delay))
+        return with_defaults(headers, IMMEDIATE) if due is None else headers, due
+
+    def _stored_ids(self, jobs: Iterable[JobRef[Any] | str]) -> list[str]:
+        if isinstance(jobs, str | JobRef):
+            raise TypeError("pass a list of jobs or IDs")
+        refs = (job if isinstance(job, JobRef) else JobRef(self._outcomes, check_name(job, "job")) for job in jobs)
+        return list(dict.fromkeys(map(stored_id_of, refs)))
 
     def _open(self) -> _core.Queue:
         membership = self._membership.get()

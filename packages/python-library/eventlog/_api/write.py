@@ -9,6 +9,7 @@ from typing import Any, ParamSpec, Self
 from eventlog import _core
 from eventlog._base.arguments import Bytes, Headers, Value
 from eventlog._base.errors import Conflict, Error
+from eventlog._base.tracing import traced
 from eventlog._base.waiting import in_thread
 from eventlog._core import Record
 from eventlog._jobs.job import Job, claim_of, is_tracked
@@ -53,7 +54,7 @@ class Write:
     ) -> Self:
         """Adds a record, as for `Topic.append`."""
         self._check_open()
-        draft = _core.Draft(value, key, headers, timestamp, partition, expected_version)
+        draft = _core.Draft(value, key, traced(headers), timestamp, partition, expected_version)
         self._appends.append((self._own(topic), draft))
         return self
 

@@ -42,6 +42,19 @@ def check_name(name: str, of: str) -> str:
     return name
 
 
+def with_defaults(headers: Headers | None, defaults: Mapping[str, Bytes]) -> Headers:
+    """Adds the headers that are missing. The result's consumer reports a wrong type."""
+    if headers is None:
+        return defaults
+    if isinstance(headers, Mapping):
+        return {**defaults, **headers}
+    if isinstance(headers, Bytes) or not isinstance(headers, Iterable):
+        return headers
+    pairs = list(headers)
+    names = [pair[0] for pair in pairs if isinstance(pair, tuple | list) and pair]
+    return [*((name, value) for name, value in defaults.items() if name not in names), *pairs]
+
+
 def check_topics(topics: tuple[str, ...]) -> list[str]:
     if not topics:
         raise TypeError("name at least one topic")

@@ -56,12 +56,9 @@ class Inbox(Connector):
             reader.close()
         ends = {place: end for place, end in ends.items() if place[0] != dead_letter_topic(self.name)}
 
-        def reaches_ends(offsets: dict[tuple[str, int], int]) -> bool:
-            return all(offsets.get(place, 0) >= end for place, end in ends.items())
-
-        # The first check needs no request to the owner. The second makes `Log.lag` agree with the result.
         def is_done() -> bool:
-            return not ends or (reaches_ends(native.committed(self.name)) and reaches_ends(native.applied(self.name)))
+            committed = native.committed(self.name)
+            return all(committed.get(place, 0) >= end for place, end in ends.items())
 
         self._wait_until(is_done, timeout)
 

@@ -10,6 +10,7 @@ from eventlog import _core
 from eventlog._base.arguments import Bytes, Headers, Value, check_name
 from eventlog._base.errors import Error
 from eventlog._base.time import Duration, to_millis
+from eventlog._base.tracing import traced
 from eventlog._connect.connector import Connector
 from eventlog._connect.database import Driver
 from eventlog._connect.dead_letters import Event
@@ -79,6 +80,7 @@ class Outbox(Connector):
         self._runner()
         if not _TOPIC.fullmatch(check_name(topic, "topic")):
             raise ValueError(f"{topic!r} is not a valid topic name")
+        headers = traced(headers)
         pairs = list(headers.items() if isinstance(headers, Mapping) else headers or ())
         _core.Draft(value, key, pairs, timestamp, None, None)  # validates the types
         if (millis := self._log.native.now_millis() if timestamp is None else to_millis(timestamp)) < 0:

@@ -1,11 +1,14 @@
 """A call of a task, before it is stored as a job."""
 
+from collections.abc import Mapping
 from datetime import datetime
 from typing import Any, NamedTuple
 
 from eventlog import _core
+from eventlog._base.arguments import Bytes
 from eventlog._base.time import from_millis
-from eventlog._jobs.job import TASK_HEADER, new_key_id
+from eventlog._base.tracing import traced
+from eventlog._jobs.job import IMMEDIATE, TASK_HEADER, new_key_id
 from eventlog._jobs.job_ref import JobRef
 from eventlog._jobs.outcomes import ENQUEUED_HEADER
 from eventlog._jobs.queue_state import QueueState
@@ -20,11 +23,14 @@ class Call(NamedTuple):
     when: float | datetime
     is_tracked: bool = False
     unique: str | None = None
+    is_unique_while_running: bool = True
+    own_headers: Mapping[str, Bytes] | None = None
 
-    def headers(self) -> dict[str, str]:
-        if not self.is_tracked:
-            return {TASK_HEADER: self.task}
-        return {TASK_HEADER: self.task, ENQUEUED_HEADER: str(self.queue.log.native.now_millis())}
+    def headers(self) -> dict[str, Bytes]:
+        headers: dict[str, Bytes] = {**(self.own_headers or {}), TASK_HEADER: self.task}
+        if self.is_tracked:
+            headers[ENQUEUED_HEADER] = str(self.queue.log.native.now_millis())
+        return headers if self.when else headers | IMMEDIATE
 
 
 class DeferredJob:
@@ -35,7 +41,7 @@ class DeferredJob:
             raise ValueError("a job with unique= cannot wait for a database transaction")
         self.topic = call.queue.topic
         self.value = call.value
-        self.headers = call.headers()
+        self.headers = traced(call.headers())  # the commit may happen in another context
         self.timestamp = call.queue.due(call.when) or from_millis(call.queue.log.native.now_millis())
         self.key = new_key_id()
         self.ref: JobRef[Any] = JobRef(call.queue.outcomes, self.key)

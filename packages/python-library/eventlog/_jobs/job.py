@@ -12,6 +12,8 @@ from eventlog._base.time import Duration, to_seconds
 from eventlog._jobs.outcomes import ENQUEUED_HEADER, NO_RESULT, Outcomes, Result
 
 TASK_HEADER = "task"
+IMMEDIATE = {_core.IMMEDIATE_HEADER: ""}
+"""The headers of a job without a delay, which then stays due if the clock is set back."""
 
 _KEY_ID_PREFIX = "__job."
 
@@ -45,9 +47,13 @@ class Claim:
             self.outcomes.accept(self.held, result)
         self._hold = None
 
-    def give_back(self) -> None:
+    def reject(self, reason: str, details: str = "") -> None:
+        self.held().reject(reason.encode(errors="backslashreplace").decode(), details)
+        self._hold = None
+
+    def give_back(self, delay: float = 0) -> None:
         """Returns a job that has not been started, without using a try."""
-        self.held().give_back()
+        self.held().give_back(delay)
         self._hold = None
 
     def drop(self) -> None:
@@ -86,8 +92,7 @@ class Job(_core.Record):
 
     def reject(self, reason: str) -> None:
         """Dead-letters the job, because it can never succeed."""
-        self._claim.held().reject(str(reason).encode(errors="backslashreplace").decode())
-        self._claim.drop()
+        self._claim.reject(str(reason))
 
 
 def claim_of(job: Job) -> Claim:

@@ -1,4 +1,4 @@
-"""The state, result and cancellation of one job."""
+"""The state, result, cancellation and retry of one job."""
 
 from __future__ import annotations
 
@@ -46,11 +46,11 @@ class JobRef(Generic[_R]):
     ("UNKNOWN_JOB").
     """
 
-    def __init__(self, outcomes: Outcomes, id: str, record: Record | None = None) -> None:
+    def __init__(self, outcomes: Outcomes, id: str, record: Record | None = None, stored_id: str | None = None) -> None:
         self._outcomes = outcomes
         self._id = id
         self._record = record
-        self._stored_id = None if is_key_id(id) else id  # the log's own ID
+        self._stored_id = stored_id if is_key_id(id) else id  # the log's own ID
 
     def __repr__(self) -> str:
         return f"<JobRef {self._id}>"
@@ -93,9 +93,20 @@ class JobRef(Generic[_R]):
         return job.outcome.decode(errors="replace") if job.state == "dead" else None
 
     @property
+    def traceback(self) -> str | None:
+        """The last 16 KiB of the traceback with which the job has died. None unless its dead letter has one."""
+        dead = None if self._pending() is not None else self._find_dead()
+        return None if dead is None else dead.details.decode(errors="replace") or None
+
+    @property
     def task(self) -> str | None:
         """The name of the task, or None if the job is a plain value."""
         return task_of(self._stored())
+
+    @property
+    def headers(self) -> dict[str, bytes]:
+        """The headers of the job's record, except those of the library, whose names begin with two underscores."""
+        return {name: value for name, value in self._stored().headers.items() if not name.startswith("__")}
 
     @property
     def value(self) -> bytes:
@@ -121,10 +132,12 @@ class JobRef(Generic[_R]):
 
     @property
     def finished_at(self) -> datetime | None:
-        """None unless the job is "done", "dead" or "cancelled"."""
+        """None unless the job has a stored outcome: "done", "dead" or "cancelled"."""
         if self._pending() is not None:
             return None
         job = self._describe()
+        if job.state == "dead" and not ((topic := self._outcomes.find()) and topic.latest(job.id)):
+            return None  # only its dead letter is stored
         return self._outcome(job).timestamp if job.state in ("done", "dead", "cancelled") else None
 
     def result(self, timeout: Duration | None = None) -> _R:
@@ -165,6 +178,15 @@ class JobRef(Generic[_R]):
         self._await_stored(monotonic() + _RELAY_SECONDS)
         self._outcomes.open()
         return self._outcomes.jobs.cancel(self._stored_id or self._id)
+
+    def retry(self) -> None:
+        """Moves a dead job back to its queue, as `Queue.redrive` does. Raises `Error` ("UNKNOWN_JOB") for any other."""
+        self._outcomes.open()  # only a group that records outcomes keeps its IDs
+        self._outcomes.dead.retry([stored_id_of(self)])
+
+    def discard(self) -> None:
+        """Removes the dead letter of a dead job. Raises `Error` ("UNKNOWN_JOB") for any other."""
+        self._outcomes.dead.discard([stored_id_of(self)])
 
     def _pending(self) -> Record | None:
         """Returns the job if it is still on its way to the log. Otherwise it has a stored ID afterwards."""
@@ -211,11 +233,25 @@ class JobRef(Generic[_R]):
         return job
 
     def _describe(self) -> _core.JobDescription:
+        """A dead letter may outlive the job's record and outcome, and a group may record no outcomes."""
         self._is_stored()
         try:
-            return self._outcomes.jobs.describe(self._stored_id or self._id)
+            job = self._outcomes.jobs.describe(self._stored_id or self._id)
         except ValueError as error:
             raise Error(str(error), "UNKNOWN_JOB") from None
+        except Error as error:
+            if error.reason != "UNKNOWN_JOB" or (dead := self._find_dead()) is None:
+                raise
+            return dead.job
+        return dead.job if job.state == "finished" and (dead := self._find_dead()) is not None else job
+
+    def _find_dead(self) -> _core.DeadJob | None:
+        try:
+            return self._outcomes.dead.find(self._stored_id or self._id)
+        except Error as error:
+            if error.reason != "UNKNOWN_JOB":
+                raise
+            return None
 
     def _stored(self) -> Record:
         if self._record is None:
@@ -224,7 +260,9 @@ class JobRef(Generic[_R]):
             job = self._describe()
             record = record_at(self._outcomes.job_topic, job.partition, job.offset)
             if record is None or self._outcomes.jobs.id_at(record.partition, record.offset) != job.id:
-                raise self._deleted("record")
+                if (dead := self._find_dead()) is None:
+                    raise self._deleted("record")
+                record = dead.letter
             self._record = record
         return self._record
 
@@ -240,4 +278,4 @@ class JobRef(Generic[_R]):
 
 def stored_id_of(job: JobRef[Any]) -> str:
     """Returns the log's own ID of the job."""
-    return job._describe().id if is_key_id(job.id) else job.id  # noqa: SLF001
+    return job._stored_id or job._describe().id  # noqa: SLF001

@@ -57,6 +57,10 @@ class Outcomes:
         self._topic: Topic | None = None
 
     @property
+    def dead(self) -> _core.DeadJobs:
+        return _core.DeadJobs(self.log.native, self.group, self.job_topic.name)
+
+    @property
     def jobs(self) -> _core.Jobs:
         return self._jobs.get()
 

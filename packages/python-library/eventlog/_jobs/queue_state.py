@@ -1,5 +1,6 @@
 """The state behind a `Queue`, which its tasks and workers share."""
 
+from collections.abc import Callable
 from datetime import datetime
 
 from eventlog._base.time import from_millis
@@ -48,7 +49,15 @@ class QueueState:
         self._registry.add(task, self.log.sessions, self.own_tasks)
 
     def find_task(self, name: str, only_own: bool) -> Definition | None:
-        return self.own_tasks.get(name) or (None if only_own else self._registry.find(name))
+        if (task := self.own_tasks.get(name)) is not None or only_own:
+            return task
+        if (task := self._registry.find(name)) is None and self._registry.resolve is not None:
+            self._registry.resolve(name)
+            task = self._registry.find(name)
+        return task
+
+    def resolve_with(self, resolve: Callable[[str], None] | None) -> None:
+        self._registry.resolve = resolve
 
     def tasks(self, only_own: bool) -> list[Definition]:
         return list((self.own_tasks if only_own else self._registry.all() | self.own_tasks).values())

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from weakref import WeakValueDictionary
 
 from eventlog._base.per_process import PerProcess
+from eventlog._jobs.retry_policy import RetryPolicy
 from eventlog._jobs.schedule import Schedule
 from eventlog._topics.session import Sessions
 
@@ -27,8 +28,10 @@ class Definition(NamedTuple):
 
 class Registry:
     def __init__(self) -> None:
-        self.tries = 20  # these two are the last values that a call of `Log.queue` has passed
+        self.tries = 20  # these three are the last values that a call of `Log.queue` has passed
         self.backoff = 1.0
+        self.unknown_task_timeout = 8 * 3600.0
+        self.resolve: Callable[[str], None] | None = None  # may declare a task that a job names
         self._tasks: dict[str, tuple[Definition, Sessions]] = {}
 
     @staticmethod
@@ -75,6 +78,13 @@ class Retries:
     @property
     def backoff(self) -> float:
         return self._backoff or self._registry.backoff
+
+    @property
+    def unknown_task_timeout(self) -> float:
+        return self._registry.unknown_task_timeout
+
+    def policy_of(self, task: Definition | None) -> RetryPolicy:
+        return RetryPolicy((task and task.tries) or self.tries, (task and task.backoff) or self.backoff)
 
 
 _registries: WeakValueDictionary[tuple[Hashable, str, str], Registry] = WeakValueDictionary()

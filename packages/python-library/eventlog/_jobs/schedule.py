@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from datetime import UTC, tzinfo
+from datetime import UTC, timedelta, timezone, tzinfo
 
 from eventlog._base.arguments import check_choice
 from eventlog._base.time import Duration, from_millis, to_millis, to_seconds
@@ -16,6 +16,7 @@ class Schedule(ABC):
 
     def __init__(self, text: str, missed: str) -> None:
         self.text = text
+        self.overlaps = True  # otherwise a tick is skipped while the previous one is unfinished
         self._missed = missed
 
     @abstractmethod
@@ -71,6 +72,7 @@ class _Cron(Schedule):
         self._iterate = CronSim
         self._expression = " ".join(fields)
         self._zone = _load_zone(zone)
+        self._follows_clock = fields[0].startswith("*") or fields[1].startswith("*")
         super().__init__(f"{self._expression} {self._zone}", missed)
         try:
             self.after(0)
@@ -78,7 +80,24 @@ class _Cron(Schedule):
             raise ValueError(f"cron {expression!r} is invalid: {str(error).lower()}") from None
 
     def after(self, time: int) -> int:
-        for tick in self._iterate(self._expression, from_millis(time).astimezone(self._zone)):
+        if not self._follows_clock:
+            return self._after_in(self._zone, time)
+        # cronsim assumes that an offset changes by whole hours, so it sees each period with one offset separately.
+        while True:
+            offset = self._offset_at(time + 1)
+            end = self._after_in(timezone(offset), time)
+            if self._offset_at(end) == offset:
+                return end
+            time += 1
+            while end - time > 1:
+                middle = (time + end) // 2
+                time, end = (middle, end) if self._offset_at(middle) == offset else (time, middle)
+
+    def _offset_at(self, time: int) -> timedelta:
+        return from_millis(time).astimezone(self._zone).utcoffset() or timedelta()
+
+    def _after_in(self, zone: tzinfo, time: int) -> int:
+        for tick in self._iterate(self._expression, from_millis(time).astimezone(zone)):
             # In the second pass of a repeated hour, cronsim also returns the ticks of the first pass.
             if (millis := to_millis(tick)) > time:
                 return millis
@@ -101,18 +120,25 @@ def _load_zone(name: str | None) -> tzinfo:
 
 
 def parse_schedule(
-    *, cron: str | None, every: Duration | None, zone: str | None, missed: str | None
+    *, cron: str | None, every: Duration | None, zone: str | None, missed: str | None, overlap: bool = True
 ) -> Schedule | None:
     """Validates the schedule options of a task. Returns None if the task has no schedule."""
     check_choice(missed, "missed", "once", "all", "skip", None)
+    check_choice(overlap, "overlap", True, False)
     if cron is not None and every is not None:
         raise ValueError("cron and every cannot be combined")
-    if cron is not None:
-        return _Cron(cron, zone, missed or "once")
-    if zone is not None:
+    if cron is None and zone is not None:
         raise ValueError("zone needs cron")
-    if every is not None:
-        return _Interval(every, missed or "once")
-    if missed is not None:
-        raise ValueError("missed needs cron or every")
-    return None
+    if missed == "all" and not overlap:
+        raise ValueError('overlap=False skips ticks, so it cannot be combined with missed="all"')
+    schedule: Schedule
+    if cron is not None:
+        schedule = _Cron(cron, zone, missed or "once")
+    elif every is not None:
+        schedule = _Interval(every, missed or "once")
+    elif missed is not None or not overlap:
+        raise ValueError(f"{'overlap' if missed is None else 'missed'} needs cron or every")
+    else:
+        return None
+    schedule.overlaps = overlap
+    return schedule

@@ -5,13 +5,14 @@ from __future__ import annotations
 import functools
 from collections.abc import Awaitable, Callable, Mapping
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Generic, Literal, ParamSpec, TypeVar, overload
 
+from eventlog._base.arguments import Bytes, check_choice
 from eventlog._base.time import Duration, to_delay, to_due_time
 from eventlog._base.waiting import in_thread
 from eventlog._jobs.call import Call
 from eventlog._jobs.codec import encode_call
-from eventlog._jobs.job import TASK_HEADER
+from eventlog._jobs.job import IMMEDIATE, TASK_HEADER
 from eventlog._jobs.job_ref import JobRef
 from eventlog._jobs.queue_state import QueueState
 from eventlog._jobs.tracked import TrackedJob
@@ -21,7 +22,7 @@ if TYPE_CHECKING:
 
 
 _P = ParamSpec("_P")
-_R = TypeVar("_R")
+_R = TypeVar("_R", covariant=True)
 _T = TypeVar("_T")
 
 
@@ -36,6 +37,7 @@ class Task(Generic[_P, _R]):
         self._function = function
         self._name = name
         self._when: float | datetime = 0
+        self._headers = {TASK_HEADER: name} | IMMEDIATE
         self._signature = inspect.signature(function)
         self._valid_shape: tuple[object, ...] | None = None  # of the last call that fitted the signature
 
@@ -49,18 +51,19 @@ class Task(Generic[_P, _R]):
         tuple becomes a list, and dict keys become `str`.
         """
         value, queue = self._encode(args, kwargs), self._queue
-        return queue.topic.append(value, headers={TASK_HEADER: self._name}, timestamp=queue.due(self._when))
+        return queue.topic.append(value, headers=self._headers, timestamp=queue.due(self._when))
 
     def send(self, /, *args: _P.args, **kwargs: _P.kwargs) -> Awaitable[int]:
         """`put` for asyncio."""
         value, queue = self._encode(args, kwargs), self._queue
-        return queue.topic.send(value, headers={TASK_HEADER: self._name}, timestamp=queue.due(self._when))
+        return queue.topic.send(value, headers=self._headers, timestamp=queue.due(self._when))
 
     def after(self, delay: Duration | datetime) -> Task[_P, _R]:
         """Returns a copy of the task whose `put` delays the job: `remind.after(timedelta(days=1)).put("ann")`."""
         delayed: Task[_P, _R] = object.__new__(Task)
         delayed.__dict__.update(self.__dict__)
-        delayed.__dict__["_when"] = to_due_time(delay) if isinstance(delay, datetime) else to_delay(delay)
+        when = to_due_time(delay) if isinstance(delay, datetime) else to_delay(delay)
+        delayed.__dict__.update(_when=when, _headers={TASK_HEADER: self._name} | ({} if when else IMMEDIATE))
         return delayed
 
     @overload
@@ -70,26 +73,47 @@ class Task(Generic[_P, _R]):
         at: datetime | None = None,
         delay: Duration | None = None,
         unique: str | None = None,
+        unique_until: Literal["end", "start"] = "end",
+        headers: Mapping[str, Bytes] | None = None,
     ) -> TrackedTask[_P, _T]: ...
     @overload
     def options(
-        self, *, at: datetime | None = None, delay: Duration | None = None, unique: str | None = None
+        self,
+        *,
+        at: datetime | None = None,
+        delay: Duration | None = None,
+        unique: str | None = None,
+        unique_until: Literal["end", "start"] = "end",
+        headers: Mapping[str, Bytes] | None = None,
     ) -> TrackedTask[_P, _R]: ...
     def options(
-        self, *, at: datetime | None = None, delay: Duration | None = None, unique: str | None = None
+        self,
+        *,
+        at: datetime | None = None,
+        delay: Duration | None = None,
+        unique: str | None = None,
+        unique_until: Literal["end", "start"] = "end",
+        headers: Mapping[str, Bytes] | None = None,
     ) -> TrackedTask[_P, Any]:
         """Returns a variant of the task whose `put` returns a `JobRef`, and whose jobs store their results.
 
         at, delay: when the job becomes due. unique: while a job of this task with the same string is unfinished, `put`
-        returns that job instead of storing another one.
+        returns that job instead of storing another one. unique_until: with "start", only a job that is not running,
+        and that was not scheduled for a later time, counts. headers: for `Job.headers`, such as a request's ID.
         """
         if at is not None and delay is not None:
             raise ValueError("at cannot be combined with delay")
         if unique is not None and not isinstance(unique, str):
             raise TypeError(f"unique must be a str, not {type(unique).__name__}")
+        check_choice(unique_until, "unique_until", "end", "start")
+        if unique is None and unique_until != "end":
+            raise ValueError("unique_until needs unique")
         when = to_due_time(at) if at is not None else self._when if delay is None else to_delay(delay)
+        own = None if headers is None else _check_headers(headers)
         return TrackedTask(
-            lambda args, kwargs: self._to_call(args, kwargs)._replace(when=when, is_tracked=True, unique=unique)
+            lambda args, kwargs: Call(
+                self._queue, self._name, self._encode(args, kwargs), when, True, unique, unique_until == "end", own
+            )
         )
 
     def _to_call(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Call:
@@ -120,6 +144,15 @@ class TrackedTask(Generic[_P, _R]):
         import asyncio
 
         return asyncio.get_running_loop().create_task(in_thread(TrackedJob(self._to_call(args, kwargs)).put))
+
+
+def _check_headers(headers: Mapping[str, Bytes]) -> dict[str, Bytes]:
+    if not isinstance(headers, Mapping):
+        raise TypeError(f"headers must be a mapping, not {type(headers).__name__}")
+    for name in headers:
+        if name == TASK_HEADER or str(name).startswith("__"):
+            raise ValueError(f"the header {name!r} is reserved")
+    return dict(headers)
 
 
 def call_of(

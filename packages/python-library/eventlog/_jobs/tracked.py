@@ -7,7 +7,9 @@ from itertools import count
 from typing import Any
 
 from eventlog._base.errors import Conflict, Error
-from eventlog._core import Draft, Record
+from eventlog._base.time import to_millis
+from eventlog._base.tracing import traced
+from eventlog._core import Draft, JobDescription, Record
 from eventlog._jobs.call import Call, require_key_index
 from eventlog._jobs.job import Job, claim_of
 from eventlog._jobs.job_ref import UNFINISHED, JobRef
@@ -18,7 +20,7 @@ _next_partition = count()
 
 class TrackedJob:
     """A unique job is appended on the condition that the newest job with its key is still the one that was seen to be
-    finished. That has no race, because a finished job stays finished.
+    finished or started. That has no race, because neither can be undone.
     """
 
     def __init__(self, call: Call) -> None:
@@ -44,12 +46,14 @@ class TrackedJob:
             self._partition = next(_next_partition) % self.topic.partitions
         elif (last := self._latest(self._key)) is None:
             version = NEW
-        elif (ref := self._unfinished(last)) is not None and not any(self._is_same(ref, job) for job in finishing):
+        elif (ref := self._covering(last)) is not None and not any(self._is_same(ref, job) for job in finishing):
             return ref
         else:
             version = last.offset
         call = self._call
-        return Draft(call.value, self._key, call.headers(), self._queue.due(call.when), self._partition, version)
+        return Draft(
+            call.value, self._key, traced(call.headers()), self._queue.due(call.when), self._partition, version
+        )
 
     def ref_at(self, offset: int) -> JobRef[Any]:
         """Returns the reference to the job after it was appended."""
@@ -61,15 +65,24 @@ class TrackedJob:
     def _is_same(self, ref: JobRef[Any], job: Job) -> bool:
         return claim_of(job).outcomes.group == self._queue.outcomes.group and job.id == ref.id
 
-    def _unfinished(self, record: Record) -> JobRef[Any] | None:
+    def _covering(self, record: Record) -> JobRef[Any] | None:
+        """Returns the job of the record if it makes the new one unnecessary."""
         try:
             outcomes = self._queue.outcomes
-            ref: JobRef[Any] = JobRef(outcomes, outcomes.jobs.id_at(record.partition, record.offset), record)
-            return ref if ref.state in UNFINISHED else None
+            job = outcomes.jobs.describe(outcomes.jobs.id_at(record.partition, record.offset))
+            covers = job.state in UNFINISHED and (self._call.is_unique_while_running or self._starts_in_time(job))
+            return JobRef(outcomes, job.id, record) if covers else None
         except Error as error:
             if error.reason != "UNKNOWN_JOB":  # retention has just deleted it
                 raise
             return None
+
+    def _starts_in_time(self, job: JobDescription) -> bool:
+        """A job that waits for a retry counts, because otherwise jobs would accumulate during an outage."""
+        if job.state != "delayed" or job.tries > 0:
+            return job.state != "running"
+        due = self._queue.due(self._call.when)
+        return due is not None and (job.due_millis or 0) <= to_millis(due)
 
     def _latest(self, key: str) -> Record | None:
         try:

@@ -12,6 +12,7 @@ from eventlog._base.arguments import Bytes, Durability, Headers, Value, check_na
 from eventlog._base.errors import Error
 from eventlog._base.per_process import PerProcess
 from eventlog._base.time import Duration
+from eventlog._base.tracing import traced, tracers
 from eventlog._core import Draft, Record
 from eventlog._topics.log_state import LogState
 
@@ -59,7 +60,7 @@ class Topic:
         more than 1 MiB raises `Error` ("RECORD_TOO_LARGE"). After "DISK_FULL" nothing was appended; after "POISONED",
         "TIMED_OUT" or Ctrl-C the record may or may not exist.
         """
-        draft = Draft(value, key, headers, timestamp, partition, expected_version)
+        draft = Draft(value, key, traced(headers) if tracers else headers, timestamp, partition, expected_version)
         try:
             return self._last_native.append(draft)
         except Error as error:
@@ -93,7 +94,7 @@ class Topic:
 
         When this returns, the record is queued after those sent earlier. Cancelling does not stop the append.
         """
-        draft = Draft(value, key, headers, timestamp, partition, expected_version)
+        draft = Draft(value, key, traced(headers) if tracers else headers, timestamp, partition, expected_version)
         return self._log.session.send(self._native, draft)
 
     def latest(self, key: Bytes) -> Record | None:

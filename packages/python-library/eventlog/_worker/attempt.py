@@ -6,18 +6,19 @@ import os
 import sys
 from collections.abc import Awaitable, Callable
 from contextlib import AbstractAsyncContextManager, AbstractContextManager, nullcontext, suppress
-from contextvars import copy_context
+from contextvars import ContextVar, copy_context
 from functools import partial
 from types import AsyncGeneratorType, GeneratorType
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
 
+from eventlog._base import tracing
 from eventlog._base.errors import Reject, logger
-from eventlog._base.time import MAX_BACKOFF
 from eventlog._jobs.codec import decode_call
 from eventlog._jobs.job import TASK_HEADER, Job, acknowledge, claim_of, name_of, running_job
-from eventlog._jobs.outcomes import ENQUEUED_HEADER, Result, to_result
+from eventlog._jobs.outcomes import ENQUEUED_HEADER, to_result
 from eventlog._jobs.queue_state import QueueState
 from eventlog._jobs.registry import Definition
+from eventlog._worker.failure import Ending, Failure
 from eventlog._worker.time_limit import TimeLimit
 
 if TYPE_CHECKING:
@@ -27,6 +28,9 @@ if TYPE_CHECKING:
 Hook: TypeAlias = Callable[[Job], AbstractContextManager[Any] | AbstractAsyncContextManager[Any]]
 """Returns a context manager that encloses one try of the job. An asynchronous one works only for `async def` tasks."""
 
+ChildHook: TypeAlias = Callable[[], AbstractContextManager[Any]]
+"""Returns a context manager that encloses all jobs of one child process."""
+
 
 class Handling(NamedTuple):
     """What a run does with each job."""
@@ -35,28 +39,14 @@ class Handling(NamedTuple):
     around: Hook | None
     loop: Callable[[], AbstractEventLoop]
     only_own_tasks: bool = False  # ignores the tasks of other `Queue` objects of the same queue
+    around_child: ChildHook | None = None
+    on_failure: Callable[[Failure], None] | None = None  # is called in the worker's process
 
-
-class Failure(NamedTuple):
-    reason: str
-    error: BaseException | None = None  # for the traceback
-    is_final: bool = False
-
-    @staticmethod
-    def of(error: BaseException) -> Failure:
-        while isinstance(error, BaseExceptionGroup) and (rejects := error.subgroup(Reject)) is not None:
-            error = rejects.exceptions[0]  # from a TaskGroup
-        try:
-            text = str(error)
-        except Exception:
-            text = "<the exception cannot be printed>"
-        if isinstance(error, Reject):
-            return Failure(text, error.__cause__, is_final=True)
-        return Failure(f"{type(error).__name__}: {text}", error)
-
-
-Ending: TypeAlias = Failure | Result | None
-"""None: the job is done, and stores no result."""
+    def check(self) -> None:
+        if self.around is not None and not callable(self.around):
+            raise TypeError(f"around must be a function of the job, not {type(self.around).__name__}")
+        if self.around_child is not None and not callable(self.around_child):
+            raise TypeError(f"around_child must be a function, not {type(self.around_child).__name__}")
 
 
 class Attempt:
@@ -67,12 +57,13 @@ class Attempt:
         self.limit: TimeLimit | None = None  # set if this process enforces `time_limit`
         self._handling = handling
         self._is_tracked = ENQUEUED_HEADER in headers
-        self._task_name = None if (name := headers.get(TASK_HEADER)) is None else name.decode(errors="replace")
-        self.name = name_of(job, self._task_name)
+        self.task_name = None if (name := headers.get(TASK_HEADER)) is None else name.decode(errors="replace")
+        self.name = name_of(job, self.task_name)
         self._task = task = handling.function or (
-            None if self._task_name is None else queue.find_task(self._task_name, handling.only_own_tasks)
+            None if self.task_name is None else queue.find_task(self.task_name, handling.only_own_tasks)
         )
-        self._tries = (task and task.tries) or queue.retries.tries
+        self.lacks_task = task is None and self.task_name is not None
+        self._policy = queue.retries.policy_of(task)
         self.is_async = task is not None and task.is_async
         self.time_limit = None if task is None else task.time_limit
 
@@ -89,13 +80,13 @@ class Attempt:
                 return asyncio.run_coroutine_threadsafe(self.run_async(), self._handling.loop()).result()
             except CancelledError as error:
                 return Failure.of(error)
-        running_job.set(self.job)
+        self._enter()
         pid, value = os.getpid(), None
         try:
-            if self._handling.around is None:
+            if self._handling.around is None and not tracing.tracers:
                 value = self._call_within_limit()
             else:
-                with _as_synchronous(self._handling.around(self.job)):
+                with tracing.processing(self.job, self.task_name), _as_synchronous(self._hook()):
                     value = self._call_within_limit()
             ending: Ending = to_result(value) if self._is_tracked else None
         except BaseException as error:
@@ -105,49 +96,66 @@ class Attempt:
         return ending
 
     async def run_async(self) -> Ending:
-        running_job.set(self.job)  # the asyncio task has its own context
+        self._enter()  # the asyncio task has its own context
         value = None
         try:
-            hook = nullcontext() if self._handling.around is None else self._handling.around(self.job)
-            if isinstance(hook, AbstractAsyncContextManager):
-                async with hook:
-                    value = await self._await(self._call())
-            else:
-                with hook:
-                    value = await self._await(self._call())
+            with tracing.processing(self.job, self.task_name):
+                if isinstance(hook := self._hook(), AbstractAsyncContextManager):
+                    async with hook:
+                        value = await self._await(self._call())
+                else:
+                    with hook:
+                        value = await self._await(self._call())
             return to_result(value) if self._is_tracked else None
         except BaseException as error:
             return Failure.of(error)
 
     def check_tries(self) -> Failure | None:
         """Fails a job whose workers have died in all tries of its task. The library knows only the queue's limit."""
-        return Failure("delivery count limit reached", is_final=True) if self.job.tries > self._tries else None
+        is_exhausted = self._policy.is_exhausted(self.job.tries)
+        return Failure("delivery count limit reached", is_final=True) if is_exhausted else None
+
+    def delay_after(self, failure: Failure) -> float | None:
+        """Returns the seconds until the next try, or None if the failure makes the job dead."""
+        return None if failure.is_final else self._policy.delay_after(self.job.tries)
 
     def settle(self, ending: Ending) -> None:
-        job = self.job
         if not isinstance(ending, Failure):
-            acknowledge(job, partial(claim_of(job).accept, ending))
-        elif ending.is_final:
-            logger.error("%s is rejected: %s", self.name, ending.reason, exc_info=ending.error)
-            acknowledge(job, partial(job.reject, ending.reason))
-        elif job.tries >= self._tries:
-            logger.error("%s has failed for the last time", self.name, exc_info=ending.error)
-            acknowledge(job, partial(job.reject, ending.reason))
+            acknowledge(self.job, partial(claim_of(self.job).accept, ending))
+            return
+        try:
+            self._settle_failure(ending)
+        finally:
+            ending.release()
+
+    def _settle_failure(self, failure: Failure) -> None:
+        job = self.job
+        if (delay := self.delay_after(failure)) is not None:
+            logger.warning("%s has failed, try %d", self.name, job.tries, exc_info=failure.error)
+            acknowledge(job, partial(job.retry, delay))
         else:
-            logger.warning("%s has failed, try %d", self.name, job.tries, exc_info=ending.error)
-            if self._task is None or self._task.backoff is None:
-                acknowledge(job, job.retry)
+            if failure.is_final:
+                logger.error("%s is rejected: %s", self.name, failure.reason, exc_info=failure.error)
             else:
-                backoff = min(self._task.backoff * 2 ** min(job.tries - 1, 32), MAX_BACKOFF)
-                acknowledge(job, partial(job.retry, backoff))
+                logger.error("%s has failed for the last time", self.name, exc_info=failure.error)
+            acknowledge(job, partial(claim_of(job).reject, failure.reason, failure.traceback()))
+        if self._handling.on_failure is not None:
+            self._handling.on_failure(failure)
+
+    def _enter(self) -> None:
+        running_job.set(self.job)
+        _running_attempt.set(self)
+
+    def _hook(self) -> AbstractContextManager[Any] | AbstractAsyncContextManager[Any]:
+        return nullcontext() if self._handling.around is None else self._handling.around(self.job)
 
     def _call(self) -> object:
         if self._handling.function is not None:
             return self._handling.function.function(self.job)
-        if self._task_name is None:
+        if self.task_name is None:
             raise Reject("the job is not a task call: pass a function to Queue.run to process it")
         if self._task is None:
-            raise LookupError(f"this process has no task {self._task_name!r}")
+            raise LookupError(f"this process has no task {self.task_name!r}")
         try:
             args, kwargs = decode_call(self.job.value)
         except ValueError as error:
@@ -165,9 +173,12 @@ class Attempt:
         import asyncio
 
         value, error = asyncio.run_coroutine_threadsafe(self._catch(value), self._handling.loop()).result()
-        if error is not None:
-            raise error
-        return value
+        try:
+            if error is not None:
+                raise error
+            return value
+        finally:
+            error = None  # the exception refers to this frame
 
     async def _await(self, value: Any) -> object:
         return await (value if self.limit is None else self.limit.wait_for(value))
@@ -177,6 +188,14 @@ class Attempt:
             return await self._await(value), None
         except BaseException as error:  # a SystemExit would end the event loop
             return None, error
+
+
+_running_attempt: ContextVar[Attempt] = ContextVar("eventlog.attempt")
+
+
+def is_last_failure(error: BaseException) -> bool:
+    """Returns whether the current job will be dead if its task raises this exception."""
+    return _running_attempt.get().delay_after(Failure.of(error)) is None
 
 
 def _as_synchronous(hook: object) -> AbstractContextManager[Any]:

@@ -18,12 +18,18 @@ from eventlog._base.errors import Error, TimeLimitExceeded, logger
 from eventlog._base.per_process import PerProcess
 from eventlog._base.waiting import monotonic, wait
 from eventlog._jobs.queue_state import QueueState
-from eventlog._worker.attempt import Attempt, Ending, Failure, Handling, flush_streams
+from eventlog._worker.attempt import Attempt, Handling, flush_streams
 from eventlog._worker.channel import Channel
-from eventlog._worker.child_main import Acknowledgement, ChildError, Delivery, serve
+from eventlog._worker.child_main import Acknowledgement, Delivery, RemoteFailure, serve
+from eventlog._worker.failure import Ending, Failure
+from eventlog._worker.time_limit import GRACE_SECONDS
 
-_EXIT_SECONDS = 5.0  # how long a child may take to exit
+_EXIT_SECONDS = 10.0  # how long a child may take to exit
 _fork_lock = PerProcess(threading.Lock)  # keeps the child's end of a channel out of its siblings
+
+
+class ChildError(Exception):
+    """A child process has ended during a job, or has failed to start."""
 
 
 class Child:
@@ -53,23 +59,28 @@ class Child:
             finally:
                 theirs.close()
         self._pid = pid
+        self._await_start(ours)
         return ours
 
     def run(self, attempt: Attempt) -> Ending:
         channel = self.prepare()  # a process that has died while it was idle costs no try
         self._jobs += 1
-        await_data = partial(self._await_data, channel, monotonic() + (attempt.time_limit or math.inf))
+        deadline = monotonic() + (attempt.time_limit or math.inf) + GRACE_SECONDS
+        await_data = partial(self._await_data, channel, deadline)
         try:
             channel.send(Delivery.of(self._queues.index(attempt.queue), attempt.job))
             while isinstance(message := channel.receive(await_data), Acknowledgement):
                 channel.send(_acknowledge(attempt, message))
         except TimeLimitExceeded:
             self._end()
-            return Failure.of(TimeLimitExceeded(f"the process was killed after {attempt.time_limit:g} s"))
+            return Failure.of(TimeLimitExceeded(f"the process was killed {GRACE_SECONDS:g} s after the time limit"))
         except EOFError:
             self._end()
             return Failure.of(ChildError(f"the process that ran the job {self._exit}"))
-        ending: Ending = message
+        ending: Ending = message.rebuild() if isinstance(message, RemoteFailure) else message
+        if isinstance(ending, Failure) and ending.is_time_limit and (group := self._pid) is not None:
+            self.close()  # the interruption may have left any state behind
+            _kill_group(group)
         return ending
 
     def kill(self) -> None:
@@ -88,7 +99,20 @@ class Child:
         deadline = monotonic() + _EXIT_SECONDS
         while not self._has_exited() and monotonic() < deadline:
             time.sleep(0.001)
+        if self._pid is not None:
+            logger.warning("a child process is killed, because it has not exited within %g s", _EXIT_SECONDS)
         self._end()
+
+    def _await_start(self, channel: Channel) -> None:
+        """A hook that fails would fail every job, so it ends the run instead."""
+        try:
+            failure: RemoteFailure | None = channel.receive(partial(self._await_data, channel, math.inf))
+        except EOFError:
+            self._end()
+            raise ChildError(f"a child process {self._exit} before its first job") from None
+        if failure is not None:
+            self.close()
+            raise ChildError(f"around_child has failed: {failure.reason}") from failure.rebuild().error
 
     def _await_data(self, channel: Channel, deadline: float) -> None:
         while not wait([channel.fileno()], deadline):

@@ -1,7 +1,8 @@
 """The program of a worker's child process: it runs the jobs that its parent holds.
 
-The parent sends a `Delivery`, or None to end the child. The child sends any number of `Acknowledgement`s, each answered
-by an exception or None, and then the job's `Ending`.
+The child first sends None, or the `RemoteFailure` of its hook. The parent sends a `Delivery`, or None to end the child.
+The child sends any number of `Acknowledgement`s, each answered by an exception or None, and then a result, None or a
+`RemoteFailure`.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ import signal
 import threading
 import traceback
 from collections.abc import Sequence
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from typing import NamedTuple, NoReturn
 
 from eventlog import _core
@@ -19,10 +20,13 @@ from eventlog._base.errors import Error, forked
 from eventlog._base.time import Duration, from_millis, to_millis, to_seconds
 from eventlog._jobs.job import Job
 from eventlog._jobs.queue_state import QueueState
-from eventlog._topics.session import close_all
-from eventlog._worker.attempt import Attempt, Failure, Handling, flush_streams
+from eventlog._worker.attempt import Attempt, Handling, flush_streams
 from eventlog._worker.channel import Channel
+from eventlog._worker.child_cleanup import own_resources
+from eventlog._worker.failure import Failure
+from eventlog._worker.remote_error import RemoteError
 from eventlog._worker.shutdown import Handler
+from eventlog._worker.time_limit import SignalTimeLimit
 
 
 class Delivery(NamedTuple):
@@ -50,8 +54,19 @@ class Acknowledgement(NamedTuple):
     args: tuple[object, ...]
 
 
-class ChildError(Exception):
-    """Describes a failure in a child process. An exception itself may not survive pickling."""
+class RemoteFailure(NamedTuple):
+    reason: str
+    error: RemoteError | None
+    is_final: bool
+
+    @staticmethod
+    def of(failure: Failure) -> RemoteFailure:
+        error = None if failure.error is None else RemoteError.of(failure.error)
+        failure.release()
+        return RemoteFailure(failure.reason, error, failure.is_final)
+
+    def rebuild(self) -> Failure:
+        return Failure(self.reason, None if self.error is None else self.error.rebuild(), is_final=self.is_final)
 
 
 class _RemoteJob(Job):
@@ -100,15 +115,17 @@ class _RemoteJob(Job):
 def serve(channel: Channel, parent: int, queues: Sequence[QueueState], handling: Handling) -> NoReturn:
     status = 1
     try:
-        os.setpgid(0, 0)  # Ctrl-C then reaches only the parent, which can kill this process with its descendants
+        # Ctrl-C then reaches only the parent, which can kill this process with its descendants. In a mere process
+        # group, the terminal would stop every program that reads or configures it.
+        os.setsid()
         _core.die_with_parent()  # otherwise the job would continue here while another worker retries it
         # A supervisor may send SIGTERM to all processes of the service, and the job must still finish.
         signal.signal(signal.SIGTERM, Handler(None, signal.getsignal(signal.SIGTERM) or signal.SIG_DFL))
         signal.set_wakeup_fd(-1)
-        with suppress(EOFError):
+        with own_resources(), ExitStack() as hook, suppress(EOFError):
+            channel.send(_enter_hook(hook, handling))
             while os.getppid() == parent and (delivery := channel.receive()) is not None:
                 _run(channel, queues[delivery.queue], delivery, handling)
-        close_all()
         status = 0
     except BaseException:
         traceback.print_exc()
@@ -117,12 +134,21 @@ def serve(channel: Channel, parent: int, queues: Sequence[QueueState], handling:
         os._exit(status)
 
 
+def _enter_hook(stack: ExitStack, handling: Handling) -> RemoteFailure | None:
+    try:
+        if handling.around_child is not None:
+            stack.enter_context(handling.around_child())
+    except Exception as error:
+        return RemoteFailure.of(Failure.of(error))
+    return None
+
+
 def _run(channel: Channel, queue: QueueState, delivery: Delivery, handling: Handling) -> None:
     job = _RemoteJob(queue.name, delivery, channel)
-    ending = Attempt(queue, job, handling).run()
+    attempt = Attempt(queue, job, handling)
+    if attempt.time_limit is not None:
+        attempt.limit = SignalTimeLimit(attempt.time_limit)
+    ending = attempt.run()
     job.end()
-    if isinstance(ending, Failure) and ending.error is not None:
-        text = "".join(traceback.format_exception(ending.error)).rstrip()
-        ending = ending._replace(error=ChildError(f"in process {os.getpid()}:\n{text}"))
     flush_streams()
-    channel.send(ending)
+    channel.send(RemoteFailure.of(ending) if isinstance(ending, Failure) else ending)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 import threading
+import time
 from collections.abc import Sequence
 from contextlib import suppress
 
@@ -17,8 +18,10 @@ from eventlog._base.waiting import monotonic, wait
 from eventlog._jobs.job import Job
 from eventlog._jobs.queue_state import QueueState
 from eventlog._worker.attempt import Attempt, Handling
+from eventlog._worker.unknown_tasks import MAX_DELAY_SECONDS, defer_unknown_task
 
 _IDLE_CHECK_SECONDS = 0.005  # how often a leader with a timeout checks whether the other jobs have ended
+_YIELD_SECONDS = 0.02  # how long a worker that lacks a task lets other idle workers go first
 
 
 class Dispatcher:
@@ -43,6 +46,8 @@ class Dispatcher:
         self._leader = threading.Lock()
         self._busy = threads  # the threads that are not waiting for a job, plus the async jobs
         self._busy_lock = threading.Lock()
+        self._yields_until = -math.inf
+        self.is_closed = False
 
     def join(self) -> bool:
         """Joins the groups of the queues. Returns False if all queues are closed."""
@@ -52,6 +57,7 @@ class Dispatcher:
 
     def close(self) -> None:
         """Makes `next` return None. A signal handler may call it."""
+        self.is_closed = True
         for _, membership in self._members:
             membership.close()
 
@@ -92,6 +98,8 @@ class Dispatcher:
             if self._timeout > 0 or deadline == math.inf:
                 with suppress(Closed):
                     wait([native.fileno() for native in natives], wake)
+                if monotonic() < self._yields_until:
+                    time.sleep(_YIELD_SECONDS)
             if attempt := self._take():
                 return attempt
             if monotonic() >= deadline:
@@ -132,12 +140,14 @@ class Dispatcher:
     def _take_first(self) -> Attempt | None:
         for queue, membership in self._members:
             try:
-                hold = membership.open().take()
+                while (hold := membership.open().take()) is not None:
+                    attempt = Attempt(queue, Job(hold, queue.outcomes), self._handling)
+                    if not attempt.lacks_task:
+                        return attempt
+                    defer_unknown_task(attempt)
+                    self._yields_until = monotonic() + 2 * MAX_DELAY_SECONDS
             except Closed:
                 membership.close()
-                continue
-            if hold is not None:
-                return Attempt(queue, Job(hold, queue.outcomes), self._handling)
         return None
 
     def _add_busy(self, count: int) -> None:

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import logging
 import math
+import os
 import signal
 import sys
 import threading
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from typing import TYPE_CHECKING, NamedTuple
+from functools import partial
+from typing import NamedTuple
 
 from eventlog import _core
 from eventlog._base.arguments import check_number
@@ -17,16 +20,14 @@ from eventlog._base.errors import Closed, Error, logger
 from eventlog._base.gevent import has_greenlets
 from eventlog._base.interrupts import Latch, deferring_interrupts
 from eventlog._jobs.queue_state import QueueState
-from eventlog._worker.attempt import Attempt, Ending, Failure, Handling
+from eventlog._worker.attempt import Attempt, Handling
 from eventlog._worker.dispatcher import Dispatcher
+from eventlog._worker.executor import Executor, ThreadExecutor
 from eventlog._worker.exit_guard import reporting_exits
+from eventlog._worker.running_jobs import RunningJobs
 from eventlog._worker.shutdown import Shutdown, current_shutdown
 from eventlog._worker.ticks import Ticks
-from eventlog._worker.time_limit import GRACE_SECONDS, TimeLimit
-
-if TYPE_CHECKING:
-    from eventlog._worker.async_jobs import AsyncJobs
-    from eventlog._worker.child import Child
+from eventlog._worker.time_limit import GRACE_SECONDS
 
 # How often the calling thread checks time limits and signals. A signal that is delivered to another thread does not
 # interrupt its wait.
@@ -58,14 +59,18 @@ class Capacity(NamedTuple):
         if has_greenlets():
             raise ValueError("processes cannot be used under gevent: start several workers instead")
 
+    def __str__(self) -> str:
+        if self.processes is not None:
+            return f"processes={self.processes}"
+        return f"threads={self.threads}" + ("" if self.concurrency is None else f", concurrency={self.concurrency}")
+
 
 class Run:
     """Jobs never run on the thread that calls `run`, so that Ctrl-C interrupts none of them."""
 
     def __init__(self, queues: Sequence[QueueState], handling: Handling, capacity: Capacity, timeout: float) -> None:
         capacity.check()
-        if handling.around is not None and not callable(handling.around):
-            raise TypeError(f"around must be a function of the job, not {type(handling.around).__name__}")
+        handling.check()
         if handling.function is None:
             for queue in queues:
                 queue.check_tasks(handling.only_own_tasks)
@@ -81,11 +86,8 @@ class Run:
             max_jobs=None if capacity.processes else capacity.max_jobs,
             timeout=timeout,
         )
-        self._async_jobs: AsyncJobs | None = None
-        self._children: list[Child] = []
-        self._running: dict[Attempt, int | None] = {}  # with its crash note
-        self._stuck: set[Attempt] = set()  # with `replaces_stuck_threads`: the running jobs that have been reported
-        self._stuck_lock = threading.Lock()
+        self._running = RunningJobs()
+        self._executor: Executor = ThreadExecutor(self._dispatcher, self._running)  # until the start
         self._users = 1  # the worker threads, and the calling thread until it has started them
         self._users_lock = threading.Lock()
         self._has_ended = Latch()
@@ -113,10 +115,9 @@ class Run:
         """Ends `run` without waiting for the running jobs."""
         self.stop()
         if not self._has_ended.is_set:
-            for attempt in self._running.copy():
+            for attempt in self._running.all():
                 logger.error("the worker ends without waiting for %s, which will be retried", attempt.name)
-            for child in self._children:
-                child.kill()
+            self._executor.kill()
             self._has_ended.set()
 
     # --- the calling thread
@@ -155,6 +156,7 @@ class Run:
                 raise
             finally:
                 self._dispatcher.leave()
+                logger.info("worker %d has stopped", os.getpid())
 
     def _start(self) -> Ticks | None:
         try:
@@ -162,6 +164,7 @@ class Run:
                 return None
             ticks = Ticks(self._queues if self._handling.function is None else [], self._handling.only_own_tasks)
             ticks.enqueue_due()
+            self._log_start()
             with deferring_interrupts():
                 self._start_threads()
             return ticks
@@ -174,23 +177,38 @@ class Run:
                 self._is_starting = False
                 self._leave()
 
+    def _log_start(self) -> None:
+        if not logger.isEnabledFor(logging.INFO):
+            return
+        logger.info("worker %d starts with %s", os.getpid(), self._capacity)
+        for queue in self._queues:
+            tasks = [] if self._handling.function else queue.tasks(self._handling.only_own_tasks)
+            names = sorted(task.name + (f" ({task.schedule.text})" if task.schedule else "") for task in tasks)
+            logger.info("queue %s: %s", queue.name, ", ".join(names) or "all jobs")
+
     def _start_threads(self) -> None:
         _core.report_crashes()
-        if self._capacity.concurrency is not None:
-            from eventlog._worker.async_jobs import AsyncJobs
-
-            self._async_jobs = AsyncJobs(self._capacity.concurrency, self._finish_async)
-        if self._capacity.processes is not None:
-            from eventlog._worker.child import Child
-
-            self._children = [
-                Child(self._queues, self._handling, self._capacity.max_jobs) for _ in range(self._threads)
-            ]
+        self._executor = self._new_executor()
         for number in range(self._threads):
-            self._start_thread(str(number), self._children[number] if self._children else None)
+            self._start_thread(str(number))
 
-    def _start_thread(self, name: str, child: Child | None) -> None:
-        thread = threading.Thread(target=self._work, args=[child], name=f"eventlog-worker-{name}", daemon=True)
+    def _new_executor(self) -> Executor:
+        """The imports are local, because asyncio and the modules for child processes are slow to load."""
+        capacity = self._capacity
+        if capacity.processes is not None:
+            from eventlog._worker.child import Child
+            from eventlog._worker.process_executor import ProcessExecutor
+
+            new_child = partial(Child, self._queues, self._handling, capacity.max_jobs)
+            return ProcessExecutor(self._dispatcher, self._running, new_child)
+        if capacity.concurrency is not None:
+            from eventlog._worker.async_executor import AsyncExecutor
+
+            return AsyncExecutor(self._dispatcher, self._running, capacity.concurrency, self._handling.loop, self._fail)
+        return self._executor
+
+    def _start_thread(self, name: str) -> None:
+        thread = threading.Thread(target=self._work, name=f"eventlog-worker-{name}", daemon=True)
         with deferring_interrupts():
             with self._users_lock:
                 self._users += 1
@@ -207,6 +225,8 @@ class Run:
                 return
             if self._are_all_jobs_stuck():
                 self._has_ended.set()
+            # A supervisor may kill a worker that takes too long to stop.
+            self._running.exempt(older_than=0 if self._is_stopping else self._executor.exempts_after)
             until_tick = math.inf
             if ticks is not None and not self._is_stopping:
                 with suppress(Closed):
@@ -222,7 +242,7 @@ class Run:
 
     def _are_all_jobs_stuck(self) -> bool:
         """Enforces time limits. Returns whether the run is stopping, and waits only for jobs that ignore theirs."""
-        running = self._running.copy()
+        running = self._running.all()
         stuck = [attempt for attempt in running if (limit := attempt.limit) is not None and limit.enforce()]
         if self._capacity.replaces_stuck_threads:
             for attempt in stuck:
@@ -234,82 +254,21 @@ class Run:
         return self._is_stopping and bool(stuck) and len(stuck) == len(running)
 
     def _replace_thread(self, attempt: Attempt) -> None:
-        with self._stuck_lock:
-            if attempt in self._stuck or attempt not in self._running:
-                return
-            self._stuck.add(attempt)
-            if not (attempt.is_async and self._async_jobs is not None):
-                self._start_thread("replacement", None)
+        if not self._running.replace(attempt):
+            return
+        if self._executor.occupies_thread(attempt):
+            self._start_thread("replacement")
         logger.error("%s; it is retried when it returns", _describe_stuck([attempt]))
 
     # --- the other threads
 
-    def _work(self, child: Child | None) -> None:
+    def _work(self) -> None:
         try:
-            yields = has_greenlets()
-            while self._work_on_next(child):
-                if yields:
-                    time.sleep(0)  # otherwise a backlog would starve the other greenlets
+            self._executor.work()
         except BaseException as failure:
             self._fail(failure)
         finally:
-            try:
-                if child is not None:
-                    child.close()
-            finally:
-                self._leave()
-
-    def _work_on_next(self, child: Child | None) -> bool:
-        if child is not None and not self._is_stopping:
-            child.prepare()
-        if (attempt := self._dispatcher.next()) is None:
-            return False
-        ending: Ending = attempt.check_tries()
-        if child is None and attempt.time_limit is not None:
-            attempt.limit = TimeLimit(attempt.time_limit)
-        self._running[attempt] = _core.add_crash_note(attempt.name) if child is None else None
-        if attempt.is_async and self._async_jobs is not None:
-            if ending is None:
-                self._async_jobs.start(attempt, self._handling.loop())
-            else:
-                self._finish_async(attempt, ending)
-            return True
-        try:
-            ending = ending or (attempt.run() if child is None else child.run(attempt))
-        except BaseException as failure:  # of the worker, such as a failed fork
-            failure.add_note(f"while running {attempt.name}")
-            self._finish(attempt, Failure.of(failure))
-            raise
-        self._finish(attempt, ending)
-        if isinstance(ending, Failure) and isinstance(ending.error, KeyboardInterrupt):
-            raise ending.error  # under gevent, Ctrl-C interrupts whichever greenlet is running
-        return not self._forget_stuck(attempt)  # its thread has been replaced
-
-    def _forget_stuck(self, attempt: Attempt) -> bool:
-        """Call it after `_finish`. Returns whether the job was stuck."""
-        if attempt.time_limit is None:
-            return False
-        with self._stuck_lock:
-            was_stuck = attempt in self._stuck
-            self._stuck.discard(attempt)
-        return was_stuck
-
-    def _finish(self, attempt: Attempt, ending: Ending) -> None:
-        attempt.limit = None
-        try:
-            attempt.settle(ending)
-        finally:
-            if (note := self._running.pop(attempt)) is not None:
-                _core.remove_crash_note(note)
-
-    def _finish_async(self, attempt: Attempt, ending: Ending) -> None:
-        try:
-            self._finish(attempt, ending)
-        except BaseException as failure:
-            self._fail(failure)
-        finally:
-            self._forget_stuck(attempt)
-            self._dispatcher.end_async()
+            self._leave()
 
     def _fail(self, failure: BaseException) -> None:
         if self._failure is None:
@@ -321,15 +280,7 @@ class Run:
             self._users -= 1
             if self._users > 0:
                 return
-        if self._async_jobs is None:
-            self._has_ended.set()
-        else:  # the last user may be the calling thread, which must not wait here
-            threading.Thread(target=self._end_after, args=[self._async_jobs], name="eventlog-end", daemon=True).start()
-
-    def _end_after(self, async_jobs: AsyncJobs) -> None:
-        self._dispatcher.await_async_jobs()
-        async_jobs.close()
-        self._has_ended.set()
+        self._executor.close(self._has_ended.set)
 
 
 def _describe_stuck(attempts: Sequence[Attempt]) -> str:

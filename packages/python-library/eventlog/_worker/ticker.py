@@ -11,9 +11,13 @@ from typing import NamedTuple
 from eventlog import _core
 from eventlog._base.errors import Conflict, Error, logger
 from eventlog._base.time import from_millis
+from eventlog._jobs.call import require_key_index
+from eventlog._jobs.job import IMMEDIATE
+from eventlog._jobs.job_ref import UNFINISHED
+from eventlog._jobs.queue_state import QueueState
 from eventlog._jobs.schedule import Schedule
 from eventlog._topics.log_state import LogState
-from eventlog._topics.topic import NEW, Topic, log_of, native_of, open_topic
+from eventlog._topics.topic import NEW, native_of, open_topic
 
 TICK_HEADER = "tick"
 
@@ -24,9 +28,9 @@ _MAX_BYTES_PER_WRITE = 4 << 20
 
 
 class ScheduledTask(NamedTuple):
-    """A schedule, and the job that each of its ticks appends to `topic`. `name` is unique within the topic."""
+    """A schedule, and the job that each of its ticks appends to the queue. `name` is unique within the queue."""
 
-    topic: Topic
+    queue: QueueState
     name: str
     schedule: Schedule
     value: str | bytes
@@ -43,13 +47,17 @@ class _Progress(NamedTuple):
 
 class _TaskTicker:
     def __init__(self, task: ScheduledTask, started: int) -> None:
-        self._log = log = log_of(task.topic)
+        self._log = log = task.queue.log
         self._task = task
         self._started = started
-        self._progress = open_topic(log, f"{task.topic.name}.schedules", configs={"cleanup.policy": "compact"})
+        self._progress = open_topic(log, f"{task.queue.name}.schedules", configs={"cleanup.policy": "compact"})
         self._limit = min(_MAX_TICKS_PER_WRITE, max(1, _MAX_BYTES_PER_WRITE // (len(task.value) + 1)))
         self._idle = range(0)  # the times at which there is nothing to do
         self._has_warned = False
+        # The key finds the newest tick. It differs from the keys of unique jobs, which begin with a digit.
+        self._key = None if task.schedule.overlaps else f"tick:{task.name}"
+        if self._key is not None:
+            require_key_index(task.queue, "overlap=False")
 
     def tick(self, now: int) -> int:
         """Enqueues the ticks up to `now`, and returns when it must be called again."""
@@ -74,15 +82,32 @@ class _TaskTicker:
             handled = max(stored.handled, min(self._started, stored.upcoming - 1))
         self._warn_if_ahead(handled, now)
         ticks, handled = schedule.due(handled, now, self._limit)
+        is_skipped = bool(ticks) and self._has_unfinished_tick()
         progress = _Progress(schedule.text, handled, schedule.after(handled))
         if progress != stored:
             text = json.dumps(progress._asdict())
             appends = [(native_of(self._progress), _core.Draft(text, task.name, None, None, None, version))]
-            for tick in ticks:
-                headers = {**task.headers, TICK_HEADER: from_millis(tick).isoformat()}
-                appends.append((native_of(task.topic), _core.Draft(task.value, None, headers, None, None, None)))
+            for tick in [] if is_skipped else ticks:
+                headers = {**task.headers, **IMMEDIATE, TICK_HEADER: from_millis(tick).isoformat()}
+                draft = _core.Draft(task.value, self._key, headers, None, None, None)
+                appends.append((native_of(task.queue.topic), draft))
             _core.write(self._log.native, appends, [], [], [])
+            if is_skipped:
+                logger.info("a tick of %s is skipped, because the previous one is unfinished", task.name)
         return progress.upcoming
+
+    def _has_unfinished_tick(self) -> bool:
+        """If another worker enqueues a tick concurrently, the version of the progress rejects this worker's write."""
+        queue = self._task.queue
+        if self._key is None or (last := queue.topic.latest(self._key)) is None:
+            return False
+        try:
+            jobs = queue.outcomes.jobs
+            return jobs.describe(jobs.id_at(last.partition, last.offset)).state in UNFINISHED
+        except Error as error:
+            if error.reason != "UNKNOWN_JOB":  # retention has just deleted it
+                raise
+            return False
 
     def _read(self) -> tuple[_Progress | None, int]:
         if (record := self._progress.latest(self._task.name)) is None:

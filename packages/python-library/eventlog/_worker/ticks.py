@@ -9,20 +9,19 @@ from eventlog._base.waiting import monotonic
 from eventlog._jobs.codec import encode_call
 from eventlog._jobs.job import TASK_HEADER
 from eventlog._jobs.queue_state import QueueState
-from eventlog._topics.topic import log_of
 from eventlog._worker.ticker import ScheduledTask, Ticker
 
 
 class Ticks:
     def __init__(self, queues: Sequence[QueueState], only_own_tasks: bool) -> None:
         entries = [
-            ScheduledTask(queue.topic, task.name, task.schedule, encode_call((), {}), {TASK_HEADER: task.name})
+            ScheduledTask(queue, task.name, task.schedule, encode_call((), {}), {TASK_HEADER: task.name})
             for queue in queues
             for task in queue.tasks(only_own_tasks)
             if task.schedule is not None
         ]
-        logs = {log_of(entry.topic) for entry in entries}  # an application may open its directory several times
-        self._tickers = [(log, Ticker(log, [entry for entry in entries if log_of(entry.topic) is log])) for log in logs]
+        logs = {entry.queue.log for entry in entries}  # an application may open its directory several times
+        self._tickers = [(log, Ticker(log, [entry for entry in entries if entry.queue.log is log])) for log in logs]
         self._due = -math.inf  # by the monotonic clock, because the log's clock may move back
         self._due_millis = 0.0  # by the log's clock, which a test may advance
 

@@ -1,5 +1,6 @@
-"""Time limits for tasks that run in the worker's own process."""
+"""Time limits for tasks in the process that runs them."""
 
+import signal
 import sys
 import threading
 from collections.abc import Awaitable, Callable
@@ -11,6 +12,8 @@ from eventlog._base.waiting import monotonic
 
 GRACE_SECONDS = 5.0
 """How long a task may continue after its time limit before it counts as stuck."""
+
+_MAX_TIMER_SECONDS = 100_000_000  # the limit of macOS
 
 
 class TimeLimit:
@@ -55,6 +58,23 @@ class TimeLimit:
                 if thread is not None:
                     _core.raise_in_thread(thread, TimeLimitExceeded)
         return overdue >= GRACE_SECONDS
+
+
+class SignalTimeLimit(TimeLimit):
+    """For the main thread of a child process. A signal also interrupts blocking calls."""
+
+    def call(self, function: Callable[[], object]) -> object:
+        before = signal.signal(signal.SIGALRM, _raise_time_limit)
+        try:
+            signal.setitimer(signal.ITIMER_REAL, min(max(self.deadline - monotonic(), 0.001), _MAX_TIMER_SECONDS))
+            return function()
+        finally:
+            signal.setitimer(signal.ITIMER_REAL, 0)
+            signal.signal(signal.SIGALRM, before or signal.SIG_DFL)
+
+
+def _raise_time_limit(number: int, frame: object) -> None:
+    raise TimeLimitExceeded
 
 
 def _deliver_pending_exception() -> None:
