@@ -305,6 +305,11 @@ TEST_CASE("restoring the database or the log never silently duplicates or skips 
     take("'f'");
     CHECK(Orders(log) == "a b c d e f");
   }
+  SECTION("a dump is restored while the relay is connected") {
+    server.RunSql("SELECT setval('eventlog_outbox_batches', 2); " + Insert("'c'"));
+    AwaitError(relay, "the database was restored from a backup: batch 5");
+    CHECK(Orders(log) == "a b c d e");
+  }
   SECTION("the log is restored") {
     REQUIRE(relay.Close().ok());
     log = OpenLog({.directory = directory / "backup"});

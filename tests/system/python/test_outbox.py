@@ -159,6 +159,18 @@ def test_a_rejected_row_is_named_and_stops_no_other(
         assert texts(log, "stock") == ["0000"]
 
 
+def test_a_dump_that_is_restored_under_a_running_relay_is_detected(log: eventlog.Log, postgres: str) -> None:
+    database = new_postgres(postgres)
+    with log.outbox(database) as outbox:
+        for value in "123":
+            append(database, outbox, value)
+        with database.transaction() as connection:
+            connection.cursor().execute("SELECT setval('eventlog_outbox_batches', 0)")
+            outbox.append(connection, "orders", "1")
+        eventually(lambda: "the database was restored from a backup" in str(outbox.error))
+    assert texts(log, "orders") == ["1", "2", "3"]
+
+
 def test_a_restored_log_is_detected_and_reuses_no_id(
     directory: Path, tmp_path: Path, database: Database, caplog: pytest.LogCaptureFixture
 ) -> None:

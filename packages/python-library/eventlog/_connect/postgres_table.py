@@ -123,7 +123,7 @@ class _Reader:
         if not table_exists(connection, table):
             raise Error(f"the table {table} does not exist")
         self._has_fast_layout = self._inspect()
-        [(self._batches,)] = execute(connection, f"SELECT last_value FROM {table}_batches")
+        self._batches = self._count_batches()
         if position:
             self._compare(position)
             self.note_stored(position)
@@ -139,6 +139,8 @@ class _Reader:
             return None
         if any(row[-2] is None for row in rows):
             raise Error(f"a row of {self._table} was added without the trigger number_at_commit")
+        if self._count_batches() != self._batches:  # by the restore of a dump, which the next reader diagnoses
+            raise Error(f"{self._table}_batches was changed while the relay was running")
         execute(self._connection, _MAKE_DURABLE)
         ids, tokens = ",".join(str(row[0]) for row in rows), ",".join(row[-3] for row in rows)
         return Batch([_to_event(*row[:-2]) for row in rows], f"{self._batches + 1} {{{ids}}} {{{tokens}}}", {})
@@ -166,6 +168,10 @@ class _Reader:
             if not rows or self._inspect() == self._has_fast_layout:
                 return rows
             self._has_fast_layout = not self._has_fast_layout
+
+    def _count_batches(self) -> int:
+        [(batches,)] = execute(self._connection, f"SELECT last_value FROM {self._table}_batches")
+        return int(batches)
 
     def _inspect(self) -> bool:
         [(has_fast_layout, has_trigger)] = execute(self._connection, _DESCRIBE.format(table=self._table))

@@ -161,10 +161,7 @@ class Outbox final : public SourceTask {
     EVENTLOG_RETURN_IF_ERROR(session_.Lock(Statement("outbox OUTBOX")));
     EVENTLOG_RETURN_IF_ERROR(FindTable());
     EVENTLOG_RETURN_IF_ERROR(InspectTable());
-    EVENTLOG_ASSIGN_OR_RETURN(
-        const Result counted,
-        session_.Query(Statement("SELECT last_value::text FROM OUTBOX_batches")));
-    batches_ = NumberField(counted, 0, 0);
+    EVENTLOG_ASSIGN_OR_RETURN(batches_, CountBatches());
     warns_of_other_log_ = position.empty() && batches_ > 0;
     next_count_ = -absl::InfiniteDuration();
     if (position.empty()) return absl::OkStatus();
@@ -219,6 +216,20 @@ class Outbox final : public SourceTask {
         Statement("the table OUTBOX no longer exists, but this connector has read events from it"));
   }
 
+  absl::StatusOr<int64_t> CountBatches() {
+    EVENTLOG_ASSIGN_OR_RETURN(
+        const Result counted,
+        session_.Query(Statement("SELECT last_value::text FROM OUTBOX_batches")));
+    return NumberField(counted, 0, 0);
+  }
+
+  // A dump can be restored without ending this session. Start then finds out what has happened.
+  absl::Status CheckNotRestored() {
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t batches, CountBatches());
+    if (batches == batches_) return absl::OkStatus();
+    return absl::AbortedError(Statement("OUTBOX_batches was changed while the relay was running"));
+  }
+
   // Checks that the last batch number in the database matches the one in the log, `in_log`. The
   // database may be one batch behind, because a batch is stored in the log before it is deleted.
   absl::Status Compare(int64_t in_log) const {
@@ -264,6 +275,7 @@ class Outbox final : public SourceTask {
     EVENTLOG_ASSIGN_OR_RETURN(const Result rows, NextRows());
     const int count = WholeTransactions(rows, &out->caught_up);
     if (count == 0) return absl::OkStatus();
+    EVENTLOG_RETURN_IF_ERROR(CheckNotRestored());
     Array ids;
     Array tokens;
     for (int row = 0; row < count; ++row) {
