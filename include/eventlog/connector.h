@@ -79,6 +79,9 @@ struct PutFailure {
   std::optional<std::size_t> stored = {};
   // The minimum delay before the retry, as in HTTP's Retry-After.
   absl::Duration retry_after = absl::ZeroDuration();
+  // Nothing has failed: the task has ended a slow call after `stored` records, at least one. The
+  // connector commits them, checks that it has not been replaced, and continues at once.
+  bool is_partial_success = false;
 };
 
 // Reads from another system, like Kafka Connect's SourceTask.

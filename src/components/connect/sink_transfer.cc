@@ -71,7 +71,8 @@ absl::Status SinkTransfer::SeekToStoredOffsets() {
   EVENTLOG_ASSIGN_OR_RETURN(auto offsets, task_->Open());
   target_keeps_offsets_ = offsets.has_value();
   if (!target_keeps_offsets_ && log_.is_read_only()) {
-    return absl::PermissionDeniedError(
+    return MakeError(
+        ErrorReason::kReadOnly,
         "cannot run this sink on a read-only log: the sink's target system does not store offsets, "
         "so they must be committed to the log");
   }
@@ -209,6 +210,10 @@ absl::Status SinkTransfer::Put(std::size_t begin, std::size_t end, MoveResult* m
       EVENTLOG_ASSIGN_OR_RETURN(const auto reached, NextOffsets(begin, failed));
       moved->records += static_cast<int64_t>(*failure.stored);
       EVENTLOG_RETURN_IF_ERROR(NoteStored(std::exchange(begin, failed), failed, reached));
+      if (failure.is_partial_success) {
+        EVENTLOG_RETURN_IF_ERROR(member_->CheckMembership());
+        continue;
+      }
     }
     if (!absl::IsInvalidArgument(put) || count == 0) {
       moved->retry_after = failure.retry_after;

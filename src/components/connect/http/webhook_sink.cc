@@ -21,6 +21,9 @@ namespace eventlog::inline v1 {
 namespace {
 
 constexpr absl::Duration kMaxRetryAfter = absl::Hours(1);
+// Limits the requests that a crash repeats, and those that a suspended sink sends after another has
+// replaced it.
+constexpr absl::Duration kMaxPutTime = absl::Milliseconds(250);
 constexpr std::size_t kMaxHeaderValueBytes = 512;
 
 absl::StatusOr<std::vector<std::string>> ReadSigningKeys(const std::string& file) {
@@ -111,7 +114,10 @@ class Webhook final : public SinkTask {
                    absl::Span<const TopicPartitionOffset> /*next*/) override {
     failure_ = {.stored = 0};
     EVENTLOG_ASSIGN_OR_RETURN(const auto keys, ReadSigningKeys(options_.secret_file));
+    const absl::Duration end = Clock::System()->Monotonic() + kMaxPutTime;
     for (const Record& record : records) {
+      failure_.is_partial_success = failure_.stored > 0 && Clock::System()->Monotonic() >= end;
+      if (failure_.is_partial_success) return absl::DeadlineExceededError("the batch is slow");
       EVENTLOG_RETURN_IF_ERROR(Post(record, keys));
       ++*failure_.stored;
     }

@@ -2,6 +2,7 @@
 #include <functional>
 #include <mutex>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "components/connect/http/mock_server.h"
@@ -92,6 +93,21 @@ TEST_CASE("a rate-limited webhook resumes within its batch, after Retry-After", 
   CHECK(accepted == "abcde");
   REQUIRE(requests.size() == 7);
   CHECK(requests[2].headers.at("webhook-id") == requests[3].headers.at("webhook-id"));
+}
+
+TEST_CASE("a slow webhook's progress is committed within its batch", "[webhook]") {
+  WebhookWorld world;
+  std::vector<bool> has_committed;
+  world.respond = [&](const std::string& body) {
+    has_committed.push_back(!world.log.CommittedOffsets("hook")->empty());
+    if (body == "slow") std::this_thread::sleep_for(std::chrono::milliseconds(300));
+    return MockServer::Response();
+  };
+  world.Append({"slow", "next"});
+  Connector hook = world.Start();
+  REQUIRE(hook.CatchUp(absl::Hours(1)) == absl::OkStatus());
+  CHECK(has_committed == std::vector{false, true});
+  CHECK(hook.Describe().records == 2);
 }
 
 TEST_CASE("a rejected webhook is a dead letter, and a redirect is retried", "[webhook]") {
