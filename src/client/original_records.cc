@@ -27,6 +27,10 @@ absl::Status OriginalRecords::Add(const RecordView& letter) {
   const auto name = letter.headers().Last(DeadLetter::kTopic);
   const auto partition = letter.headers().Last(DeadLetter::kPartition);
   ProducerRecord record(letter);
+  if (partition == "") {
+    return MakeError(absl::StatusCode::kInvalidArgument,
+                     "the dead letter is one part of a value that is too large for the log");
+  }
   if (!name.has_value() || !partition.has_value() ||
       !absl::SimpleAtoi(ToAbsl(*partition), &record.partition)) {
     return MakeError(absl::StatusCode::kInvalidArgument,

@@ -165,9 +165,10 @@ absl::Status OffsetStore::Join(std::string_view group, bool briefly) {
     return absl::UnavailableError("the offsets of group " + live->first + " are being altered");
   }
   return MakeError(ErrorReason::kGroupActive,
-                   "group " + std::string(group) +
-                       " has an open consumer; to share its partitions, all its consumers need "
-                       "Assignor::kUniform");
+                   "group " + std::string(group) + " has an open consumer; " +
+                       (briefly ? "close it first"
+                                : "to share its partitions, all its consumers need "
+                                  "Assignor::kUniform"));
 }
 
 void OffsetStore::Leave(std::string_view group) {

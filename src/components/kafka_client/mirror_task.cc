@@ -11,6 +11,7 @@
 #include "kafka_client/kafka_cluster.h"
 #include "kafka_client/mirrored_topic.h"
 #include "kafka_client/positions_reader.h"
+#include "kafka_client/produce.h"
 #include "kafka_client/topics.h"
 
 namespace eventlog::inline v1::kafka_client {
@@ -248,9 +249,13 @@ absl::Status MirrorTask::Put(absl::Span<const Record> records,
   const absl::Status put = Transact(records, copied, FindMoves(/*now=*/false));
   if (absl::IsInvalidArgument(put) && records.size() == 1) {
     const Record& record = records[0];
-    skipped_->Skip(record.topic,
-                   fmt::format("the cluster rejected {}-{} offset {}: {}", record.topic,
-                               record.partition, record.offset, internal::ToStd(put.message())));
+    std::string why = fmt::format("the cluster rejected {}-{} offset {}: {}", record.topic,
+                                  record.partition, record.offset, internal::ToStd(put.message()));
+    if (const int64_t bytes = BatchBytesOf(record);
+        bytes > remote_limits_[record.topic].max_message_bytes) {
+      why += fmt::format("; raise the topic's max.message.bytes in the cluster to {}", bytes);
+    }
+    skipped_->Skip(record.topic, why);
   }
   return put;
 }
