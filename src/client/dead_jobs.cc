@@ -67,21 +67,25 @@ class DeadJobReader {
   DeadLetterTopic* letters() { return letters_.has_value() ? &*letters_ : nullptr; }
 
   // Visits the selected dead letters, including removed ones.
-  absl::Status ReadAll(DeadLetterTopic::Visitor visit) {
+  absl::Status ReadAll(DeadLetterTopic::Visitor visit, std::string_view first = {}) {
     if (!letters_.has_value()) return absl::OkStatus();
     if (!std::exchange(is_loaded_, true)) EVENTLOG_RETURN_IF_ERROR(letters_->Load());
-    return letters_->Read([&](const RecordView& letter) {
-      const HeadersView headers = letter.headers();
-      const bool is_selected =
-          headers.Last(DeadLetter::kGroup) == options_.group &&
-          (options_.topic.empty() || headers.Last(DeadLetter::kTopic) == options_.topic);
-      return is_selected ? visit(letter) : true;
-    });
+    return letters_->Read(
+        [&](const RecordView& letter) {
+          const HeadersView headers = letter.headers();
+          const bool is_selected =
+              headers.Last(DeadLetter::kGroup) == options_.group &&
+              (options_.topic.empty() || headers.Last(DeadLetter::kTopic) == options_.topic);
+          return is_selected ? visit(letter) : true;
+        },
+        first);
   }
-  absl::Status Read(DeadLetterTopic::Visitor visit) {
-    return ReadAll([&](const RecordView& letter) {
-      return letters_->IsRemoved(letter) ? true : visit(letter);
-    });
+  absl::Status Read(DeadLetterTopic::Visitor visit, std::string_view first = {}) {
+    return ReadAll(
+        [&](const RecordView& letter) {
+          return letters_->IsRemoved(letter) ? true : visit(letter);
+        },
+        first);
   }
 
   // Returns the ID by which `wanted` names the dead letter, or an empty string.
@@ -252,7 +256,7 @@ absl::StatusOr<DeadJob> DeadJobs::Find(std::string_view id) const {
     if (!match.empty()) found = reader.Describe(letter);
     return match.empty();
   };
-  EVENTLOG_RETURN_IF_ERROR(reader.Read(describe));
+  EVENTLOG_RETURN_IF_ERROR(reader.Read(describe, id));
   return found;
 }
 

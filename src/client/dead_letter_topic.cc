@@ -42,6 +42,19 @@ bool DeadLetterTopic::IsRemoved(const RecordView& letter) const {
          (!removed_.empty() && removed_.contains(IdOf(letter)));
 }
 
+absl::Status DeadLetterTopic::Read(Visitor visit, std::string_view first) const {
+  const absl::StatusOr<JobId> id = JobId::Parse(first);
+  if (!id.ok() || id->topic_id != JobId::Of(*HandleAccess::State(topic_), 0, {}).topic_id) {
+    return Read(topic_, visit);
+  }
+  const absl::StatusOr<Watermarks> ends = topic_.GetWatermarks(id->partition);
+  const int64_t offset = id->position.offset;
+  if (!ends.ok() || offset < ends->log_start_offset || offset >= ends->high_watermark) {
+    return Read(topic_, visit);
+  }
+  return Read(topic_, id->partition, visit, offset).status();
+}
+
 absl::Status DeadLetterTopic::Read(const Topic& topic, Visitor visit) const {
   for (int32_t partition = 0; partition < topic.partitions(); ++partition) {
     EVENTLOG_ASSIGN_OR_RETURN(const bool continues, Read(topic, partition, visit));
@@ -50,11 +63,15 @@ absl::Status DeadLetterTopic::Read(const Topic& topic, Visitor visit) const {
   return absl::OkStatus();
 }
 
-absl::StatusOr<bool> DeadLetterTopic::Read(const Topic& topic, int32_t partition,
-                                           Visitor visit) const {
+absl::StatusOr<bool> DeadLetterTopic::Read(const Topic& topic, int32_t partition, Visitor visit,
+                                           std::optional<int64_t> from) const {
   EVENTLOG_ASSIGN_OR_RETURN(
       Consumer consumer, log_->NewConsumer({.assignment = {{std::string(topic.name()), partition}},
                                             .until = OffsetSpec::Latest()}));
+  if (from.has_value()) {
+    EVENTLOG_RETURN_IF_ERROR(
+        consumer.Seek({std::string(topic.name()), partition}, OffsetSpec::At(*from)));
+  }
   ConsumerRecords records;
   do {
     absl::Status polled = consumer.Poll(absl::ZeroDuration(), &records);

@@ -37,7 +37,8 @@ class DeadLetterTopic {
   std::string IdOf(const RecordView& letter) const;
   bool IsRemoved(const RecordView& letter) const;
   // Visits all records, including removed ones, by partition and offset.
-  absl::Status Read(Visitor visit) const { return Read(topic_, visit); }
+  // If `first` is the ID of one of them, visits only its partition, from that record on.
+  absl::Status Read(Visitor visit, std::string_view first = {}) const;
 
   // Adds the removal of a record to a write. After a failed write, this object must not be used.
   absl::Status Remove(const RecordView& letter, WriteBatch* batch);
@@ -47,7 +48,8 @@ class DeadLetterTopic {
  private:
   absl::Status Read(const Topic& topic, Visitor visit) const;
   // Returns whether it has reached the end of the partition.
-  absl::StatusOr<bool> Read(const Topic& topic, int32_t partition, Visitor visit) const;
+  absl::StatusOr<bool> Read(const Topic& topic, int32_t partition, Visitor visit,
+                            std::optional<int64_t> from = {}) const;
   // Deletes records from the start of each partition as long as `is_obsolete` returns true.
   absl::Status DeleteWhile(const Topic& topic, Visitor is_obsolete) const;
 

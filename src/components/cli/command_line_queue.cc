@@ -46,7 +46,8 @@ void AddRedrive(CLI::App* queue, Action* action) {
       "Example:\n  eventlog queue redrive shop mailer",
       WithGroup<QueueRedriveCommand, RunQueueRedrive>, &command, action);
   sub->add_option("QUEUE", command.queue, kQueueName)->required();
-  sub->add_option("--from", command.from, "Dead-letter topic (default: QUEUE.dead-letters)")
+  sub->add_option("--from", command.from,
+                  "Dead-letter topic (default: the queue's group + .dead-letters)")
       ->type_name("T");
 }
 
@@ -131,7 +132,8 @@ void AddDeadJobCommands(CLI::App* queue, Action* action) {
                        const std::string& footer, auto run) {
     CLI::App* sub = AddLogCommand(queue, name, description, footer, run, &command, action);
     sub->add_option("QUEUE", command.queue, kQueueName)->required();
-    sub->add_option("--from", command.from, "Dead-letter topic (default: QUEUE.dead-letters)")
+    sub->add_option("--from", command.from,
+                    "Dead-letter topic (default: the queue's group + .dead-letters)")
         ->type_name("T");
     return sub;
   };

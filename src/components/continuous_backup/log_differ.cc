@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "continuous_backup/chunks.h"
+#include "eventlog/dead_jobs.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {
@@ -62,7 +63,10 @@ void LogDiffer::NoteDeletions(const CatalogTopic& topic, int32_t number, Pass* p
   pass->difference.has_deletions |=
       before == entries_.end() || log_start > before->second.log_start_offset;
   const int64_t stored_end = pass->progress.at(key).end_offset;
-  if (log_start <= stored_end) return;
+  // A list of removed dead letters deletes its own records as soon as they have no effect.
+  if (log_start <= stored_end || topic.name.ends_with(DeadJobs::RemovalsTopicOf(".dead-letters"))) {
+    return;
+  }
   pass->difference.gap = fmt::format(
       "offsets {} to {} of {}-{} were deleted before they were uploaded, so no restore point has "
       "them",

@@ -181,7 +181,7 @@ TEST_CASE("jobs can be shown but not cancelled while another process holds the l
 TEST_CASE("queue dead, retry and discard handle single dead jobs", "[cli]") {
   BusyQueue queue;
   CHECK(LinesOf(queue.Run("dead").out).at(1) ==
-        queue.Id(0) + "  jobs   -         1  no such address");
+        queue.Id(0) + "  jobs      -      1  no such address");
   CHECK_THAT(queue.Run("dead", {queue.Id(0)}).out,
              Catch::EndsWith("value: job\nreason: no such address\n"));
   CHECK(queue.Json("dead").at(0)["letter"]["value"] == "job");

@@ -246,6 +246,8 @@ class JobRef(Generic[_R]):
         return dead.job if job.state == "finished" and (dead := self._find_dead()) is not None else job
 
     def _find_dead(self) -> _core.DeadJob | None:
+        if self._record is not None and (dead := self._outcomes.find_dead_at(self._record)) is not None:
+            return dead
         try:
             return self._outcomes.dead.find(self._stored_id or self._id)
         except Error as error:

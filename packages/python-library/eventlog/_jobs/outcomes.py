@@ -64,6 +64,18 @@ class Outcomes:
     def jobs(self) -> _core.Jobs:
         return self._jobs.get()
 
+    def find_dead_at(self, record: _core.Record) -> _core.DeadJob | None:
+        """If the record is a dead letter that has not been removed, returns its job without a search."""
+        if record.topic == self.job_topic.name or record.topic not in self.log.native.topics():
+            return None
+        try:
+            letters = _core.Jobs(native_of(open_topic(self.log, record.topic)), self.group)
+            return self.dead.find(letters.id_at(record.partition, record.offset))
+        except Error as error:
+            if error.reason != "UNKNOWN_JOB":
+                raise
+            return None
+
     def find(self) -> Topic | None:
         """Returns the topic if it exists."""
         name = _core.outcome_topic_of(self.group)
