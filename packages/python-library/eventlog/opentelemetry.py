@@ -56,7 +56,13 @@ class _Tracer:
         token = attach(context_of(job))  # for the baggage
         try:
             name = f"process {task or job.topic}"
-            with self._tracer.start_as_current_span(name, kind=trace.SpanKind.CONSUMER, attributes=attributes):
-                yield
+            with self._tracer.start_as_current_span(name, kind=trace.SpanKind.CONSUMER, attributes=attributes) as span:
+                try:
+                    yield
+                except BaseException as error:
+                    if not isinstance(error, Exception):  # such as a time limit, which the span would ignore
+                        span.record_exception(error)
+                        span.set_status(trace.StatusCode.ERROR, type(error).__name__)
+                    raise
         finally:
             detach(token)

@@ -3,6 +3,7 @@
 import gc
 import itertools
 import logging
+import sys
 import weakref
 from collections.abc import Iterator
 from contextlib import closing
@@ -56,6 +57,18 @@ def test_a_job_that_no_worker_recognizes_dies_after_the_timeout(frozen: Log) -> 
         jobs.run()
         assert dead_reasons(frozen) == ["no worker has had the task 'removed' for 3600 s"]
         assert jobs.redrive() == 1
+
+
+def test_a_job_does_not_die_while_a_busy_worker_has_its_task(frozen: Log) -> None:
+    old, new = (frozen.queue("jobs", timeout=0, unknown_task_timeout=600) for _ in range(2))
+    old.task(print)
+    busy = new.task(name="added")(lambda: None)
+    ref = busy.options().put()
+    for _ in range(30):
+        old.run()
+        new.run()  # the job is not due, because the old worker has just given it back
+        frozen.advance(60)
+    assert (ref.state, old.count_dead()) == ("waiting", 0)
 
 
 ROLLING = """
@@ -217,6 +230,7 @@ def test_dead_jobs_can_be_inspected_retried_and_discarded(log: Log, is_tracked: 
     with raises("UNKNOWN_JOB"):
         found.retry()
     dead[2].discard()
+    assert [job.traceback is None for job in dead] == [False, True, True, False, False]
     assert (jobs.redrive([dead[3], dead[3].id]), jobs.count_dead()) == (1, 2)
     assert (jobs.discard(), jobs.redrive(), jobs.counts().waiting) == (2, 0, 2)
 
@@ -240,6 +254,13 @@ def test_a_trace_continues_through_the_outbox_and_jobs(frozen: Log, tmp_path: Pa
 
     trace.set_tracer_provider(sdk.TracerProvider())
     jobs, events = frozen.queue("jobs", timeout=0), frozen.topic("events")
+    spans: list[Any] = []
+
+    @jobs.task(tries=1)
+    def exits() -> None:
+        spans.append(trace.get_current_span())
+        sys.exit(3)
+
     task = jobs.task(name="publish")(lambda: events.append("x"))
     shop = new_sqlite(tmp_path / "shop.db")
     instrument()
@@ -251,12 +272,14 @@ def test_a_trace_continues_through_the_outbox_and_jobs(frozen: Log, tmp_path: Pa
                 task.put()
                 task.options().put()
             outbox.catch_up()
+        exits.put()
         jobs.run()
     finally:
         uninstrument()
     parents = [trace.get_current_span(context_of(event)).get_span_context() for event in frozen.read("events")]
     assert [parent.trace_id for parent in parents] == [request.get_span_context().trace_id] * 3
     assert len({request.get_span_context().span_id, *(parent.span_id for parent in parents)}) == 4
+    assert [span.status.status_code for span in spans] == [trace.StatusCode.ERROR]
 
 
 def test_an_application_can_be_imported_in_memory_and_its_tasks_fail_a_test(tmp_path: Path) -> None:

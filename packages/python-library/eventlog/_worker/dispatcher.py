@@ -18,7 +18,7 @@ from eventlog._base.waiting import monotonic, wait
 from eventlog._jobs.job import Job
 from eventlog._jobs.queue_state import QueueState
 from eventlog._worker.attempt import Attempt, Handling
-from eventlog._worker.unknown_tasks import MAX_DELAY_SECONDS, defer_unknown_task
+from eventlog._worker.unknown_tasks import MAX_DELAY_SECONDS, TaskAnnouncer, defer_unknown_task
 
 _IDLE_CHECK_SECONDS = 0.005  # how often a leader with a timeout checks whether the other jobs have ended
 _YIELD_SECONDS = 0.02  # how long a worker that lacks a task lets other idle workers go first
@@ -37,6 +37,7 @@ class Dispatcher:
     ) -> None:
         """With `concurrency`, an async job continues without its thread, and `end_async` must be called after it."""
         self._members = [(queue, queue.new_membership()) for queue in queues]
+        self._announcers = {queue: TaskAnnouncer(queue, handling.only_own_tasks) for queue in queues}
         self._handling = handling
         self._timeout = timeout
         self._jobs_left = max_jobs
@@ -140,6 +141,7 @@ class Dispatcher:
     def _take_first(self) -> Attempt | None:
         for queue, membership in self._members:
             try:
+                self._announcers[queue].announce_if_due()
                 while (hold := membership.open().take()) is not None:
                     attempt = Attempt(queue, Job(hold, queue.outcomes), self._handling)
                     if not attempt.lacks_task:

@@ -116,7 +116,7 @@ class Run:
         self.stop()
         if not self._has_ended.is_set:
             for attempt in self._running.all():
-                logger.error("the worker ends without waiting for %s, which will be retried", attempt.name)
+                logger.error("the worker ends without waiting for %s, which loses this try", attempt.name)
             self._executor.kill()
             self._has_ended.set()
 

@@ -141,5 +141,6 @@ def _to_stored(value: object) -> object:
         if (size := len(json.dumps(value))) > _MAX_RESULT_BYTES:
             raise ValueError(f"it has {size} bytes, the limit is {_MAX_RESULT_BYTES}")
     except (TypeError, ValueError, RecursionError) as error:
+        error.add_note("The task's return value is not JSON serializable, or is too large.")
         raise _UnstorableResult(f"cannot store the return value as JSON: {error}") from error
     return value

@@ -56,6 +56,7 @@ class Store:
             self.connections, self._end_job, lambda: self.worker_id, self.now, options.keep != math.inf
         )
         self._is_bursting = False
+        self._unimportable: set[str] = set()
         self._outbox: eventlog.Outbox | None = None
         self._on_commit: OnCommit | None = None
         # A test's database changes are never committed, so no relay could read them.
@@ -167,8 +168,10 @@ class Store:
     def _import_and_declare(self, queue_name: str, path: str) -> None:
         try:
             self.declare(import_task(path, may_be_alias=True), queue_name, alias=path)
-        except ImproperlyConfigured:
-            pass  # the worker reports an unknown task
+        except ImproperlyConfigured as error:  # the worker reports an unknown task, but not the cause
+            if path not in self._unimportable:
+                self._unimportable.add(path)
+                logging.getLogger("eventlog").warning("%s", error)
         except Exception:
             logging.getLogger("eventlog").exception("cannot import the task %s", path)
 

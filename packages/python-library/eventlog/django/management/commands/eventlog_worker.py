@@ -20,6 +20,7 @@ _MAX_WORKER_ID = 64  # as in Django
 
 class Command(BaseCommand):
     help = "Runs the tasks and schedules of an eventlog backend. On Ctrl-C or SIGTERM, it finishes the running jobs."
+    _has_started = False
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         add = parser.add_argument
@@ -35,7 +36,9 @@ class Command(BaseCommand):
     def run_from_argv(self, argv: list[str]) -> None:
         try:
             super().run_from_argv(argv)
-        except BaseException:
+        except BaseException as error:
+            if not self._has_started or isinstance(error.__context__, CommandError):  # invalid arguments, or --help
+                raise
             # Python waits for the threads of `sync_to_async` at exit, and a stuck task may be blocked in one.
             timer = threading.Timer(_EXIT_SECONDS, os._exit, [1])
             timer.daemon = True
@@ -43,6 +46,7 @@ class Command(BaseCommand):
             raise
 
     def handle(self, *args: Any, **options: Any) -> None:
+        self._has_started = True
         alias = options["backend"]
         if alias not in task_backends or not isinstance(backend := task_backends[alias], EventlogBackend):
             raise CommandError(f"TASKS[{alias!r}] must have the BACKEND eventlog.django.backend.EventlogBackend")
