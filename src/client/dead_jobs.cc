@@ -60,9 +60,10 @@ class DeadJobReader {
     const std::string& name = options_.dead_letter_topic;
     absl::StatusOr<Topic> topic = internal::OpenExistingTopic(
         log_, name.empty() ? DeadLetter::TopicOf(options_.group) : name);
-    if (topic.ok()) letters_.emplace(log_, *std::move(topic));
-    return ReasonOf(topic.status()) == ErrorReason::kUnknownTopic ? absl::OkStatus()
-                                                                  : topic.status();
+    if (ReasonOf(topic.status()) == ErrorReason::kUnknownTopic) return absl::OkStatus();
+    EVENTLOG_RETURN_IF_ERROR(topic.status());
+    letters_.emplace(log_, *std::move(topic));
+    return absl::OkStatus();
   }
   DeadLetterTopic* letters() { return letters_.has_value() ? &*letters_ : nullptr; }
 

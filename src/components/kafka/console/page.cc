@@ -10,9 +10,10 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-constexpr std::string_view kPage =
+constexpr char kPageBytes[] = {
 #include "console_page.inc"
-    ;
+};
+constexpr std::string_view kPage(kPageBytes, sizeof(kPageBytes));
 
 // Returns the 'sha256-...' Content-Security-Policy hash of the page's text between the tags `begin`
 // and `end`.
