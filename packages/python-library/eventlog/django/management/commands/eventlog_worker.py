@@ -20,6 +20,7 @@ _MAX_WORKER_ID = 64  # as in Django
 
 class Command(BaseCommand):
     help = "Runs the tasks and schedules of an eventlog backend. On Ctrl-C or SIGTERM, it finishes the running jobs."
+    _is_program = False  # as opposed to `call_command`
     _has_started = False
 
     def add_arguments(self, parser: ArgumentParser) -> None:
@@ -34,6 +35,7 @@ class Command(BaseCommand):
         add("--worker-id", type=_worker_id, metavar="ID", help="for TaskResult.worker_ids (default: HOST:PID)")
 
     def run_from_argv(self, argv: list[str]) -> None:
+        self._is_program = True
         try:
             super().run_from_argv(argv)
         except BaseException as error:
@@ -51,8 +53,9 @@ class Command(BaseCommand):
         if alias not in task_backends or not isinstance(backend := task_backends[alias], EventlogBackend):
             raise CommandError(f"TASKS[{alias!r}] must have the BACKEND eventlog.django.backend.EventlogBackend")
         names = ("queues", "burst", "threads", "processes", "concurrency", "max_jobs", "worker_id")
+        verbosity = options["verbosity"] if self._is_program or options.get("stdout") is not None else 0
         try:
-            with suppress(KeyboardInterrupt), self._printing_log(options["verbosity"]):
+            with suppress(KeyboardInterrupt), self._printing_log(verbosity):
                 backend.work(**{name: options[name] for name in names})
         except (ImproperlyConfigured, ValueError) as error:
             raise CommandError(error) from error
