@@ -287,12 +287,18 @@ try {
     }
   });
 
-  await test('the jobs of a queue can be paged, described, cancelled and purged', async () => {
+  await test('the jobs of a queue can be paged, described, cancelled, purged, retried and discarded', async () => {
     const jobs = [...Array(60).fill({ value: 'now' }), { value: 'later', timestamp: Date.now() + 3 * days }];
     run(['produce', 'work', 'mails', '--json'], jobs.map((job) => JSON.stringify(job)).join('\n'));
     const list = ['queue', 'jobs', 'work', 'mailer', '--topic', 'mails', '--json'];
     const [{ id }] = JSON.parse(spawnSync(tool, list, { cwd: folder, encoding: 'utf8' }).stdout);
     run(['queue', 'cancel', 'work', 'mailer', id, '--topic', 'mails']);
+    const origin = { topic: 'mails', partition: '0', group: 'mailer', message: '<b>no route</b>', details: '<i>line 7</i>' };
+    const letters = [1, 2, 3].map((offset) => {
+      const fields = Object.entries({ ...origin, offset: String(offset) });
+      return { value: 'now', headers: Object.fromEntries(fields.map(([name, value]) => [`__dlq.errors.${name}`, value])) };
+    });
+    run(['produce', 'work', 'mailer.dead-letters', '--json'], letters.map((letter) => JSON.stringify(letter)).join('\n'));
     const second = spawn(tool, ['serve', 'work', '--console', '--listen', '127.0.0.1:0'], { cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });
     const other = new Page(chromium, `http://${String((await once(second.stdout, 'data'))[0]).trim()}/`);
     try {
@@ -313,6 +319,21 @@ try {
       await other.until(has, 'dialog[open]', 'currently 59 jobs');
       await other.click('dialog[open] .go');
       await other.until(has, '.counts', '0 delayed, 0 waiting');
+      await other.run(() => {
+        const state = /** @type {HTMLSelectElement} */ (document.querySelector('.jobs select'));
+        state.value = 'dead';
+        state.dispatchEvent(new Event('change'));
+      });
+      await other.until(has, '.jobs tbody', '<b>no route</b>');
+      await other.click('.jobs .details');
+      await other.until(has, 'dialog[open]', '<i>line 7</i>');
+      await other.click('dialog[open] .buttons button');
+      await other.click('.jobs tbody .retry');
+      await other.click('dialog[open] .go');
+      await other.until(has, '.counts', '2 dead');
+      await other.click('.jobs .buttons .discard');
+      await other.click('dialog[open] .go');
+      await other.until(has, '.counts', '0 dead');
       assert.deepEqual(other.problems, []);
     } finally {
       await other.close();
