@@ -69,7 +69,7 @@ def test_release_wheels_have_the_metadata_and_all_sources(sdist: Path, tmp_path:
         files = {name for name in wheel.namelist() if name.startswith("eventlog/")}
     sources = [path for path in (PACKAGE / "eventlog").rglob("*") if path.suffix in (".py", ".pyi", ".sql", ".typed")]
     assert files == {"eventlog/_core.abi3.so", *(str(path.relative_to(PACKAGE)) for path in sources)}
-    assert metadata.get_all("Provides-Extra") == ["cron", "django"]
+    assert metadata.get_all("Provides-Extra") == ["cli", "cron", "django", "opentelemetry"]
     assert all("extra ==" in requirement for requirement in metadata.get_all("Requires-Dist", []))
     assert "Source, https://example.org/eventlog.git" in metadata.get_all("Project-URL", [])
     assert metadata["Maintainer-Email"] == "The owner <owner@example.org>"

@@ -4,6 +4,7 @@ import gc
 import itertools
 import logging
 import sys
+import sysconfig
 import weakref
 from collections.abc import Iterator
 from contextlib import closing
@@ -164,7 +165,8 @@ def test_a_failed_task_frees_its_variables_without_the_cycle_collector(frozen: L
     logging.disable()  # pytest keeps the records
     try:
         jobs.run(concurrency=2 if kind == "concurrent" else None)
-        assert len(buffers) == 0
+        # Without the GIL, the event loop's thread frees its objects only when it next runs.
+        assert len(buffers) <= (2 if sysconfig.get_config_var("Py_GIL_DISABLED") else 0)
     finally:
         logging.disable(logging.NOTSET)
         gc.enable()
