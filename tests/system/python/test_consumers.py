@@ -199,3 +199,12 @@ def test_a_poll_returns_if_its_topic_is_deleted_while_the_reader_starts(log: Log
     done.set()
     for reader in readers:
         reader.result(LONG)
+
+
+def test_the_last_record_is_found_while_others_are_appended(log: eventlog.Log) -> None:
+    orders = log.topic("orders", durability="process")
+    orders.append("first")
+    appending = in_thread(lambda: [orders.append("next") for _ in range(20_000)])
+    while not appending.done():
+        assert next(iter(log.read("orders", start=-1)), None) is not None
+    appending.result()
