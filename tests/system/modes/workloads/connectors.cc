@@ -242,7 +242,10 @@ class Inboxes final : public Workload {
           connector_, Connector::Start(log_, SqliteInbox({database_.path(), "inbox", Insert}),
                                        SinkOptions(SinceRestore("inbox"), topic_, &rng_)));
     }
-    return StatusOf(connector_->Describe(), &connector_);
+    absl::Status status = StatusOf(connector_->Describe(), &connector_);
+    // The database fences an inbox that was suspended while its successor applied records.
+    const bool is_fenced = status.message().find("changed the stored offsets") != std::string::npos;
+    return is_fenced ? absl::UnavailableError(status.message()) : status;
   }
   absl::StatusOr<int64_t> Check() override {
     checker_.Begin(/*is_immediate=*/false);
