@@ -14,7 +14,9 @@ if(EVENTLOG_SANITIZE STREQUAL "address")
 endif()
 
 file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py)
-string(REGEX MATCH "^[^;]*" first "${EVENTLOG_PYTHON}")
+if(EVENTLOG_PYTHON)
+  list(GET EVENTLOG_PYTHON 0 first)
+endif()
 foreach(python IN LISTS EVENTLOG_PYTHON)
   execute_process(OUTPUT_VARIABLE version COMMAND ${python} -c
     "import sysconfig; print(sysconfig.get_config_var('LDVERSION'), end='')")
