@@ -170,8 +170,10 @@ void SharePartition::UndoHold(int64_t offset) {
 void SharePartition::Postpone(int64_t offset, const LogMoment& now, const ShareRetries& retries) {
   const Record* const record = Find(offset);
   if (record == nullptr) return;
-  const int64_t now_ms = record->deliveries > 0 ? now.log_ms : now.wall_ms;
-  Wait(offset, record->deliveries, now_ms + retries.backoff_ms, record->is_lost);
+  Wait(offset, {.deliveries = record->deliveries,
+                .is_lost = record->is_lost,
+                .due_ms = now.log_ms + retries.backoff_ms,
+                .is_postponed = true});
 }
 
 // --- acknowledgements
@@ -297,9 +299,12 @@ void SharePartition::Leave(Records::iterator record) {
 }
 
 void SharePartition::Wait(int64_t offset, int32_t deliveries, int64_t due_ms, bool is_lost) {
-  Record* const record = Take(offset);
-  *record = {deliveries, Phase::kWaits, is_lost, 0, 0, due_ms};
-  QueueOf(*record)->emplace(due_ms, offset);
+  Wait(offset, {.deliveries = deliveries, .is_lost = is_lost, .due_ms = due_ms});
+}
+
+void SharePartition::Wait(int64_t offset, const Record& waiting) {
+  *Take(offset) = waiting;
+  QueueOf(waiting)->emplace(waiting.due_ms, offset);
 }
 
 SharePartition::Records::iterator SharePartition::Erase(Records::iterator record) {

@@ -166,6 +166,7 @@ class SharePartition {
     // of the backoff.
     int64_t due_ms = 0;
     bool is_exempt = false;  // from Exempt until its backoff starts
+    bool is_postponed = false;
   };
   using Records = std::map<int64_t, Record>;
   using Queue = std::set<std::pair<int64_t, int64_t>>;  // due_ms and offset
@@ -173,12 +174,12 @@ class SharePartition {
   static bool IsTaken(const Record& record) {
     return record.phase == Phase::kHeld || record.phase == Phase::kSettling;
   }
-  // Returns the queue in which the record waits. Retries are scheduled in log time (see
-  // log_time.h), which wall clock changes do not affect. Records that are delayed until their
-  // timestamp are scheduled by the wall clock.
+  // Returns the queue in which the record waits. Retries and postponed records are scheduled in
+  // log time (see log_time.h), which wall clock changes do not affect. Records that are delayed
+  // until their timestamp are scheduled by the wall clock.
   Queue* QueueOf(const Record& record) {
     if (record.is_lost) return &lost_;
-    return record.deliveries > 0 ? &retries_ : &delayed_;
+    return record.deliveries > 0 || record.is_postponed ? &retries_ : &delayed_;
   }
   bool HasUntouched(int64_t end) const {
     return in_flight_.size() - delayed_.size() < kMaxInFlight && !untouched_.empty() &&
@@ -200,6 +201,7 @@ class SharePartition {
   Record* Take(int64_t offset);
   void Leave(Records::iterator record);
   void Wait(int64_t offset, int32_t deliveries, int64_t due_ms, bool is_lost = false);
+  void Wait(int64_t offset, const Record& waiting);
   // Marks a held record as abandoned. Returns null if `holder` does not hold it.
   Record* Abandon(int64_t offset, ShareHolder holder);
   Records::iterator Erase(Records::iterator record);

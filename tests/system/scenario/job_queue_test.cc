@@ -398,7 +398,8 @@ TEST_CASE("retention reports each unfinished job that it deletes", "[scenario]")
   CHECK(ReasonOf(jobs.queue.Describe(id).status()) == ErrorReason::kUnknownJob);
 }
 
-TEST_CASE("a job that is given back with a delay blocks no other job", "[scenario]") {
+TEST_CASE("a job that is given back with a delay blocks no other job, and ignores clock jumps",
+          "[scenario]") {
   Jobs jobs(AnyWorld());
   jobs.Put("unknown");
   jobs.Put("known");
@@ -408,6 +409,7 @@ TEST_CASE("a job that is given back with a delay blocks no other job", "[scenari
   REQUIRE(jobs.worker.GiveBack(job[0], absl::Seconds(10)).ok());
   REQUIRE(jobs.Take(&job) == "known");
   REQUIRE(jobs.worker.Accept(job[0]).ok());
+  jobs.clock.SetWall(jobs.clock.Now() + absl::Hours(GENERATE(0, -200, 200)));
   jobs.clock.Advance(absl::Seconds(9));
   CHECK(jobs.Take(&job) == "");
   jobs.clock.Advance(absl::Seconds(1));
