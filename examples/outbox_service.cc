@@ -108,6 +108,7 @@ absl::Status PlaceOrder(PGconn* shop) {
 
 absl::Status RunOnPostgres(eventlog::Log& log, const std::string& url) {
   PGconn* const shop = PQconnectdb(url.c_str());
+  EVENTLOG_RETURN_IF_ERROR(eventlog::CreatePostgresOutbox(shop));
   EVENTLOG_ASSIGN_OR_RETURN(
       const auto relay,
       Connector::Start(log, eventlog::PostgresOutbox({.connection = url, .add_id = true}),

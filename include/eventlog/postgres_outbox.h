@@ -46,6 +46,13 @@ struct PostgresOutboxOptions {
 // TABLE_batches. It needs no replication privilege.
 std::unique_ptr<SourceTask> PostgresOutbox(PostgresOutboxOptions options);
 
+// Creates the table if it is missing. A relay does that too, but only after Connector::Start has
+// returned, so call this before the first append unless a migration has created the table. Several
+// workers may call it concurrently, outside a transaction. Blocks until PostgreSQL responds.
+// Unavailable: the connection was lost; other PostgreSQL errors are as in AppendToOutbox.
+[[nodiscard]] absl::Status CreatePostgresOutbox(pg_conn* connection,
+                                                std::string_view table = "eventlog_outbox");
+
 // Returns the SQL that creates the table and its related objects, for a migration. It is
 // idempotent. Adding events requires only INSERT on the table.
 std::string PostgresOutboxSchema(std::string_view table = "eventlog_outbox");

@@ -1,4 +1,5 @@
 // Tests of the outbox source against a real PostgreSQL server.
+#include <future>
 #include <string>
 #include <utility>
 #include <vector>
@@ -88,6 +89,25 @@ TEST_CASE("a committed outbox row becomes a record with the same key, value, hea
   CHECK(headers[1].second.is_null());
   CHECK_FALSE(headers[2].second.is_null());
   CHECK(server.RunSql("SELECT count(*) FROM eventlog_outbox") == "0");
+}
+
+TEST_CASE("workers that start together on an empty database can append at once") {
+  const PostgresServer server;
+  Log log = NewLog();
+  const Session sessions[] = {server.Connect(), server.Connect(), server.Connect(),
+                              server.Connect()};
+  Connector relay = Relay(log, server.connection());
+  std::vector<std::future<absl::Status>> workers;
+  for (const Session& session : sessions) {
+    workers.push_back(std::async(std::launch::async, [&session] {
+      const absl::Status created = CreatePostgresOutbox(session.get());
+      return created.ok() ? AppendToOutbox(session.get(), "orders", {.value = "x"}) : created;
+    }));
+  }
+  for (auto& worker : workers) CHECK(worker.get() == absl::OkStatus());
+  CatchUp(relay);
+  CHECK(Orders(log) == "x x x x");
+  CHECK_FALSE(CreatePostgresOutbox(sessions[0].get(), "no_schema.outbox").ok());
 }
 
 TEST_CASE("outbox events arrive in commit order, grouped by transaction") {

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
@@ -58,6 +59,8 @@ bool IsNotificationDue(const PGconn* connection, std::string_view table) {
   next = absl::ToInt64Milliseconds(Now() + kNotifyInterval);
   return true;
 }
+
+constexpr char kFindTable[] = "SELECT to_regclass('OUTBOX')::text";
 
 // Query for the next batch. It returns at most $1 rows, and stops once their values total $2 bytes.
 // NUMBER is replaced with the first expression of the table's index.
@@ -126,6 +129,19 @@ absl::StatusOr<Headers> HeadersOf(std::string_view text) {
     headers.Add(*name, has_value ? BytesView(*value) : BytesView());
   }
   return headers;
+}
+
+// `run` executes one statement. The creation fails if another session creates the table first.
+absl::Status CreateIfMissing(std::string_view table,
+                             absl::FunctionRef<absl::StatusOr<Result>(const std::string&)> run) {
+  const auto exists = [&]() -> absl::StatusOr<bool> {
+    EVENTLOG_ASSIGN_OR_RETURN(const Result found, run(ForTable(table, kFindTable)));
+    return PQgetisnull(found.get(), 0, 0) == 0;
+  };
+  EVENTLOG_ASSIGN_OR_RETURN(const bool existed, exists());
+  if (existed) return absl::OkStatus();
+  const absl::Status created = run(PostgresOutboxSchema(table)).status();
+  return created.ok() || exists().value_or(false) ? absl::OkStatus() : created;
 }
 
 class Outbox final : public SourceTask {
@@ -208,10 +224,12 @@ class Outbox final : public SourceTask {
   // Creates the outbox table if it is missing. Fails instead if the log has a stored position,
   // because the table must then have been dropped.
   absl::Status FindTable() {
-    EVENTLOG_ASSIGN_OR_RETURN(const Result found,
-                              session_.Query(Statement("SELECT to_regclass('OUTBOX')::text")));
+    if (position_.empty()) {
+      return CreateIfMissing(options_.table,
+                             [this](const std::string& sql) { return session_.Query(sql); });
+    }
+    EVENTLOG_ASSIGN_OR_RETURN(const Result found, session_.Query(Statement(kFindTable)));
     if (PQgetisnull(found.get(), 0, 0) == 0) return absl::OkStatus();
-    if (position_.empty()) return session_.Execute(PostgresOutboxSchema(options_.table));
     return absl::FailedPreconditionError(
         Statement("the table OUTBOX no longer exists, but this connector has read events from it"));
   }
@@ -374,6 +392,15 @@ class Outbox final : public SourceTask {
 
 std::unique_ptr<SourceTask> PostgresOutbox(PostgresOutboxOptions options) {
   return std::make_unique<postgres::Outbox>(std::move(options));
+}
+
+absl::Status CreatePostgresOutbox(pg_conn* connection, std::string_view table) {
+  return postgres::CreateIfMissing(
+      table, [connection](const std::string& sql) -> absl::StatusOr<postgres::Result> {
+        postgres::Result result(PQexec(connection, sql.c_str()));
+        EVENTLOG_RETURN_IF_ERROR(postgres::StatusOf(connection, result.get()));
+        return result;
+      });
 }
 
 absl::Status AppendToOutbox(pg_conn* connection, std::string_view topic,
