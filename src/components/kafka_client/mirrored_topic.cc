@@ -25,6 +25,32 @@ std::string_view PolicyName(CleanupPolicy policy) {
   return "delete";
 }
 
+NewTopic TopicLike(const TopicDescription& local, int32_t replication_factor) {
+  const TopicOptions& options = local.options;
+  NewTopic topic = {.name = local.name,
+                    .partitions = static_cast<int32_t>(local.partitions.size()),
+                    .replication_factor = replication_factor};
+  const absl::Duration retention = options.retention.value_or(absl::InfiniteDuration());
+  const int64_t retention_ms =
+      retention == absl::InfiniteDuration() ? -1 : absl::ToInt64Milliseconds(retention);
+  topic.configs = {{"cleanup.policy", std::string(PolicyName(*options.cleanup_policy))},
+                   {"retention.ms", fmt::format("{}", retention_ms)},
+                   {"retention.bytes", fmt::format("{}", options.retention_bytes)}};
+  // If the local topic is compressed, compress the cluster topic too. retention.bytes counts
+  // compressed bytes, so the cluster would otherwise retain fewer records.
+  if (options.compression_type == CompressionType::kLz4) {
+    topic.configs.emplace_back("compression.type", "lz4");
+  }
+  if (options.cleanup_policy == CleanupPolicy::kDelete) return topic;
+  for (const auto& config : options.configs) {
+    const auto& [name, value] = config;
+    const bool is_kafkas = name == "delete.retention.ms" || name == "min.compaction.lag.ms" ||
+                           name == "max.compaction.lag.ms" || name == "min.cleanable.dirty.ratio";
+    if (is_kafkas && value != "-1") topic.configs.push_back(config);
+  }
+  return topic;
+}
+
 int64_t NumberIn(const std::map<std::string, std::string>& configs, const std::string& name) {
   const auto found = configs.find(name);
   int64_t number = -1;
@@ -107,30 +133,19 @@ NewTopic PositionsTopic(std::string_view mirror, int32_t replication_factor) {
           .configs = {{"cleanup.policy", "compact"}}};
 }
 
-NewTopic TopicLike(const TopicDescription& local, int32_t replication_factor) {
-  const TopicOptions& options = local.options;
-  NewTopic topic = {.name = local.name,
-                    .partitions = static_cast<int32_t>(local.partitions.size()),
-                    .replication_factor = replication_factor};
-  const absl::Duration retention = options.retention.value_or(absl::InfiniteDuration());
-  const int64_t retention_ms =
-      retention == absl::InfiniteDuration() ? -1 : absl::ToInt64Milliseconds(retention);
-  topic.configs = {{"cleanup.policy", std::string(PolicyName(*options.cleanup_policy))},
-                   {"retention.ms", fmt::format("{}", retention_ms)},
-                   {"retention.bytes", fmt::format("{}", options.retention_bytes)}};
-  // If the local topic is compressed, compress the cluster topic too. retention.bytes counts
-  // compressed bytes, so the cluster would otherwise retain fewer records.
-  if (options.compression_type == CompressionType::kLz4) {
-    topic.configs.emplace_back("compression.type", "lz4");
+absl::StatusOr<Configs> CreateTopicLike(const Client& client, const Log& log,
+                                        const TopicDescription& local, int32_t replication_factor,
+                                        bool only_check) {
+  const NewTopic topic = TopicLike(local, replication_factor);
+  const int64_t largest = BatchBytesOf({}) + log.options().max_record_bytes;
+  const auto broker = DescribeBrokerConfigs(client);
+  if (broker.ok() && NumberIn(*broker, "message.max.bytes") < largest) {
+    NewTopic large = topic;
+    large.configs.emplace_back("max.message.bytes", std::to_string(largest));
+    absl::StatusOr<Configs> created = CreateTopic(client, std::move(large), only_check);
+    if (!absl::IsInvalidArgument(created.status())) return created;
   }
-  if (options.cleanup_policy == CleanupPolicy::kDelete) return topic;
-  for (const auto& config : options.configs) {
-    const auto& [name, value] = config;
-    const bool is_kafkas = name == "delete.retention.ms" || name == "min.compaction.lag.ms" ||
-                           name == "max.compaction.lag.ms" || name == "min.cleanable.dirty.ratio";
-    if (is_kafkas && value != "-1") topic.configs.push_back(config);
-  }
-  return topic;
+  return CreateTopic(client, topic, only_check);
 }
 
 absl::StatusOr<std::vector<TopicDescription>> TopicsOf(Log& log,
@@ -189,7 +204,7 @@ absl::StatusOr<std::vector<std::string>> FindObstacles(const Client& client, Log
   std::map<std::string, std::string> configs;
   if (remote_partitions == 0) {
     const auto creates =
-        CreateTopic(client, TopicLike(local, replication_factor), /*only_check=*/true);
+        CreateTopicLike(client, log, local, replication_factor, /*only_check=*/true);
     if (absl::IsUnavailable(creates.status())) return creates.status();
     if (!creates.ok()) return std::vector<std::string>{std::string(creates.status().message())};
     EVENTLOG_ASSIGN_OR_RETURN(auto broker, DescribeBrokerConfigs(client));

@@ -23,8 +23,12 @@ NewTopic PositionsTopic(std::string_view mirror, int32_t replication_factor);
 // patterns, as in ConsumerOptions::topics.
 absl::StatusOr<std::vector<TopicDescription>> TopicsOf(Log& log,
                                                        const std::vector<std::string>& names);
-// Returns the definition of the cluster topic that mirrors this local topic.
-NewTopic TopicLike(const TopicDescription& local, int32_t replication_factor);
+// Creates the cluster topic that mirrors this local topic, like CreateTopic. If the cluster's
+// default size limit is too low for the log's largest record, it raises the topic's limit if it
+// may.
+absl::StatusOr<Configs> CreateTopicLike(const Client& client, const Log& log,
+                                        const TopicDescription& local, int32_t replication_factor,
+                                        bool only_check = false);
 
 // The limits of a cluster topic on the records that it accepts and retains.
 struct RemoteTopicLimits {
@@ -36,7 +40,7 @@ struct RemoteTopicLimits {
 // Extracts the limits from the configs of a cluster topic.
 RemoteTopicLimits LimitsOf(const std::map<std::string, std::string>& configs);
 // Fetches a topic's limits from the cluster. If the topic does not exist there yet, or the client
-// may not describe it, returns the limits of the topic that TopicLike defines.
+// may not describe it, returns the limits of the topic that CreateTopicLike defines.
 absl::StatusOr<RemoteTopicLimits> FetchLimits(const Client& client, const TopicDescription& local);
 
 // Returns a message for each problem that prevents mirroring this topic. Reads all records of the

@@ -176,6 +176,20 @@ TEST_CASE("a record that is too large for the cluster blocks later records and i
   CHECK_THAT(obstacles->back(), Catch::Contains("orders-0 offset 100 has about 3093 bytes"));
 }
 
+TEST_CASE("a topic that the mirror creates accepts the largest record of the log") {
+  const ApacheKafka cluster(1);
+  const KafkaMirrorOptions options = {
+      .kafka = {.bootstrap_servers = cluster.addresses()}, .name = "shop", .topics = {"orders"}};
+  Log log = *Log::Open({.memory = true});
+  const Topic orders = *log.OpenTopic("orders");
+  std::string value(static_cast<std::size_t>(log.options().max_record_bytes), 'x');
+  while (!orders.Append({.value = value}).ok()) value.pop_back();
+  CHECK(KafkaMirror::FindObstacles(log, options)->empty());
+  const KafkaMirror mirror = *KafkaMirror::Start(log, options);
+  AwaitRecords(mirror, 1);
+  CHECK(ReadRemote(options.kafka, 0).size() == 1);
+}
+
 TEST_CASE("FindObstacles reports topic names that collide in Kafka and records it would expire") {
   const ApacheKafka cluster(1);
   const TempDir directory;
