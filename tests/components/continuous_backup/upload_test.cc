@@ -143,6 +143,19 @@ TEST_CASE_METHOD(ShippedLog, "records that are deleted before their upload are r
   CHECK(RestoredState(before) == old);
 }
 
+TEST_CASE_METHOD(ShippedLog, "discarding a dead job is not reported as a loss", "[backup]") {
+  Must(Must(log.OpenTopic("jobs")).Append({.value = "job"}));
+  ShareConsumer worker = Must(log.NewShareConsumer({.group = "w", .topics = {"jobs"}}));
+  ConsumerRecords jobs;
+  Must(worker.Poll(absl::ZeroDuration(), &jobs));
+  REQUIRE(jobs.size() == 1);
+  Must(worker.Reject(jobs[0], "no"));
+  Ship();
+  REQUIRE(Must(DeadJobs(&log, {.group = "w"}).Purge()) == 1);
+  Ship();
+  CHECK(backup.Describe().warning == "");
+}
+
 TEST_CASE_METHOD(ShippedLog, "a topic that is compacted before its upload is restored",
                  "[backup]") {
   const Topic topic = Must(
