@@ -401,7 +401,8 @@ TEST_CASE("retention reports each unfinished job that it deletes", "[scenario]")
 TEST_CASE("a job that is given back with a delay blocks no other job, and ignores clock jumps",
           "[scenario]") {
   Jobs jobs(AnyWorld());
-  jobs.Put("unknown");
+  REQUIRE(
+      jobs.topic.Append({.value = "unknown", .headers = {{JobQueue::kImmediateHeader, ""}}}).ok());
   jobs.Put("known");
   jobs.StartWorker();
   ConsumerRecords job;
