@@ -19,11 +19,19 @@ tidy_folder() {
 
 tidy_folders() {
   local folder
+  [ $# -gt 0 ] || return 0
   mkdir -p build-clang/tidy/tests
   cp tests/.clang-tidy build-clang/tidy/tests
   for folder in $(dirname "$@" | sort -u); do
     tidy_folder $(printf '%s\n' "$@" | grep -x "$folder/[^/]*")
   done
+}
+
+# Passes on those files whose folder has a file that changed in the six hours up to the last commit.
+in_recent_folders() {
+  local since=$(($(git log -1 --format=%ct) - 6 * 3600))
+  grep -f <(git log --since="@$since" --format= --name-only -- '*.cc' '*.h' |
+    sed -n 's|\(.*\)/.*|^\1/[^/]*$|p' | sort -u) || true
 }
 
 # Runs ruff, import-linter and mypy. pyproject.toml lists the files that they check.
@@ -103,6 +111,8 @@ tidy_rust() {
 }
 
 tidy() {
+  local select=cat
+  if [ "${1:-}" = --recent ]; then select=in_recent_folders && shift; fi
   if [ $# = 0 ]; then
     tidy_python
     tidy_javascript
@@ -121,6 +131,6 @@ tidy() {
     # The code in misuse/ is wrong on purpose, and each source in cmake_package/ is an executable.
     # The folders windows/ need other headers; `./dev systems layers` checks them.
     tidy_folders $(find src tests packages/python-library -name '*.cc' -not -path '*/misuse/*' \
-      -not -path 'tests/system/cmake_package/*' -not -path '*/windows/*' | sort)
-  fi | xargs -P "$jobs" -L 1 tests/checks/tidy/clang_tidy.sh build-clang
+      -not -path 'tests/system/cmake_package/*' -not -path '*/windows/*' | sort | $select)
+  fi | xargs -r -P "$jobs" -L 1 tests/checks/tidy/clang_tidy.sh build-clang
 }

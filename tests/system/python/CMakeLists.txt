@@ -21,7 +21,7 @@ foreach(python IN LISTS EVENTLOG_PYTHON)
   execute_process(OUTPUT_VARIABLE version COMMAND ${python} -c
     "import sysconfig; print(sysconfig.get_config_var('LDVERSION'), end='')")
   foreach(file IN LISTS files)
-    # The slowest files run with the further Pythons only in `./dev test -C torture`, as in CI.
+    # The slowest files run with the further Pythons only in `./dev test -C torture`.
     set(configurations "")
     if(file MATCHES "^test_(django|examples|kills|pages)" AND NOT python STREQUAL first)
       set(configurations CONFIGURATIONS torture)
