@@ -46,13 +46,14 @@ if(has_go)
 endif()
 eventlog_client_test("the broker builds as WebAssembly" ${PROJECT_SOURCE_DIR}/dev wasm)
 set_tests_properties("clients: the broker builds as WebAssembly" PROPERTIES
-  FIXTURES_SETUP wasm TIMEOUT 1800 RUN_SERIAL ON)
+  FIXTURES_SETUP wasm LABELS wasm TIMEOUT 1800 RUN_SERIAL ON)
 # eventlog_language_test(<fact> <language>): tests the installed package with the examples. The
 # first run may have to download hundreds of files.
 function(eventlog_language_test fact language)
   eventlog_client_test("${fact}" ${CMAKE_CURRENT_SOURCE_DIR}/${language}.sh
     ${PROJECT_SOURCE_DIR} ${tool} ${PROJECT_VERSION} ${CMAKE_CURRENT_BINARY_DIR}/${language})
-  set_tests_properties("clients: ${fact}" PROPERTIES TIMEOUT 900 FIXTURES_REQUIRED wasm)
+  set_tests_properties("clients: ${fact}" PROPERTIES
+    FIXTURES_REQUIRED wasm LABELS wasm TIMEOUT 900)
 endfunction()
 eventlog_runs(has_python python3 -c "import venv, ensurepip")
 if(has_python)
@@ -63,7 +64,8 @@ if(has_python AND has_go)
   eventlog_client_test("${fact}" ${PROJECT_SOURCE_DIR}/tests/system/conformance/run.sh ${tool}
     ${PROJECT_SOURCE_DIR}/build-wasm/broker.wasm ${PROJECT_SOURCE_DIR}/build-conformance
     franz-go kafka-python)
-  set_tests_properties("clients: ${fact}" PROPERTIES TIMEOUT 900 FIXTURES_REQUIRED wasm)
+  set_tests_properties("clients: ${fact}" PROPERTIES
+    FIXTURES_REQUIRED wasm LABELS wasm TIMEOUT 900)
 endif()
 eventlog_runs(has_npm npm --version)
 if(has_npm)
