@@ -13,6 +13,7 @@ _Types: TypeAlias = list[tuple[list[str | int], str]]
 
 _MICROSECOND = timedelta(microseconds=1)
 _DECODE_ERRORS = (ValueError, TypeError, LookupError, ArithmeticError, AttributeError, RecursionError)
+_decode_prefix = json.JSONDecoder().raw_decode
 
 
 def encode_call(args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
@@ -27,7 +28,7 @@ def encode_call(args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
 def decode_call(value: bytes) -> tuple[list[Any], dict[str, Any]]:
     """Raises `ValueError` for malformed data."""
     try:
-        call = json.loads(value)
+        call = _load_call(value)
         if len(call) == 3:
             _restore(call, call.pop())
         args, kwargs = call
@@ -36,6 +37,16 @@ def decode_call(value: bytes) -> tuple[list[Any], dict[str, Any]]:
     if not isinstance(args, list) or not isinstance(kwargs, dict):
         raise ValueError("cannot decode the task arguments: expected a list and an object")
     return args, kwargs
+
+
+def _load_call(value: bytes) -> Any:
+    """Like `json.loads`, but skips its encoding detection and whitespace search for what `encode_call` writes."""
+    if value[:2] == b"[[":
+        text = value.decode(errors="surrogatepass")
+        call, end = _decode_prefix(text)
+        if end == len(text):
+            return call
+    return json.loads(value)
 
 
 def encode_value(value: object) -> tuple[str, str | None]:

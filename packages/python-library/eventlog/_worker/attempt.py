@@ -63,7 +63,6 @@ class Attempt:
             None if self.task_name is None else queue.find_task(self.task_name, handling.only_own_tasks)
         )
         self.lacks_task = task is None and self.task_name is not None
-        self._policy = queue.retries.policy_of(task)
         self.is_async = task is not None and task.is_async
         self.time_limit = None if task is None else task.time_limit
 
@@ -112,16 +111,18 @@ class Attempt:
 
     def check_tries(self) -> Failure | None:
         """Fails a job whose workers have died in all tries of its task. The library knows only the queue's limit."""
-        is_exhausted = self._policy.is_exhausted(self.job.tries)
+        tries = self.job.tries
+        is_exhausted = tries > 1 and self.queue.retries.policy_of(self._task).is_exhausted(tries)
         return Failure("delivery count limit reached", is_final=True) if is_exhausted else None
 
     def delay_after(self, failure: Failure) -> float | None:
         """Returns the seconds until the next try, or None if the failure makes the job dead."""
-        return None if failure.is_final else self._policy.delay_after(self.job.tries)
+        return None if failure.is_final else self.queue.retries.policy_of(self._task).delay_after(self.job.tries)
 
     def settle(self, ending: Ending) -> None:
         if not isinstance(ending, Failure):
-            acknowledge(self.job, partial(claim_of(self.job).accept, ending))
+            accept = claim_of(self.job).accept
+            acknowledge(self.job, accept if ending is None else partial(accept, ending))
             return
         try:
             self._settle_failure(ending)

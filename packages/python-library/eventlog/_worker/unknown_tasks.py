@@ -6,11 +6,11 @@ whether the task is still missing: a worker that has it says so, and the time st
 """
 
 import math
-from functools import partial
+from functools import cached_property, partial
 
 from eventlog._base.errors import logger
 from eventlog._base.time import to_millis
-from eventlog._core import Record
+from eventlog._core import Log, Record
 from eventlog._jobs.job import acknowledge, claim_of
 from eventlog._jobs.queue_state import QueueState
 from eventlog._worker.attempt import Attempt
@@ -29,10 +29,14 @@ class TaskAnnouncer:
         self._only_own_tasks = only_own_tasks
         self._next_millis = -math.inf
 
+    @cached_property
+    def _log(self) -> Log:
+        return self._queue.log.native
+
     def announce_if_due(self) -> None:
-        queue = self._queue
-        if (now := queue.log.native.now_millis()) < self._next_millis:
+        if (now := self._log.now_millis()) < self._next_millis:
             return
+        queue = self._queue
         self._next_millis = now + 1000 * min(max(queue.retries.unknown_task_timeout / 4, 0.1), MAX_DELAY_SECONDS)
         if (outcomes := queue.outcomes.find()) is None:
             return
