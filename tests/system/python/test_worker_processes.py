@@ -147,6 +147,20 @@ def test_a_child_that_dies_while_idle_costs_no_try(directory: Path, processes: P
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
+def test_a_signal_does_not_end_a_child_that_is_starting(processes: Processes, number: int) -> None:
+    worker = start(
+        processes,
+        f"""
+        os.register_at_fork(after_in_child=lambda: os.kill(os.getpid(), {int(number)}))
+        jobs.put('x')
+        jobs.run(lambda job: print('done'), processes=1)
+        """,
+    )
+    assert worker.line() == "done"
+    assert worker.finish()[0] == 0
+
+
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 def test_a_signal_to_the_whole_service_lets_the_job_finish(directory: Path, processes: Processes, number: int) -> None:
     worker = start(
         processes,

@@ -20,7 +20,7 @@ from eventlog._base.waiting import monotonic, wait
 from eventlog._jobs.queue_state import QueueState
 from eventlog._worker.attempt import Attempt, Handling, flush_streams
 from eventlog._worker.channel import Channel
-from eventlog._worker.child_main import Acknowledgement, Delivery, RemoteFailure, serve
+from eventlog._worker.child_main import STOP_SIGNALS, Acknowledgement, Delivery, RemoteFailure, serve
 from eventlog._worker.failure import Ending, Failure
 from eventlog._worker.time_limit import GRACE_SECONDS
 
@@ -52,11 +52,14 @@ class Child:
         with _fork_lock.get():
             ours, theirs = map(Channel, socket.socketpair())
             self._channel, self._jobs, parent = ours, 0, os.getpid()
+            # A signal to the worker's process group would end a child that has not left the group yet.
+            mask = signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)
             try:
                 if (pid := _fork()) == 0:
                     ours.close()
-                    serve(theirs, parent, self._queues, self._handling)
+                    serve(theirs, parent, mask, self._queues, self._handling)
             finally:
+                signal.pthread_sigmask(signal.SIG_SETMASK, mask)
                 theirs.close()
         self._pid = pid
         self._await_start(ours)

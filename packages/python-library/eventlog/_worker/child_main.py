@@ -11,7 +11,7 @@ import os
 import signal
 import threading
 import traceback
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import ExitStack, suppress
 from typing import NamedTuple, NoReturn
 
@@ -27,6 +27,8 @@ from eventlog._worker.failure import Failure
 from eventlog._worker.remote_error import RemoteError
 from eventlog._worker.shutdown import Handler
 from eventlog._worker.time_limit import SignalTimeLimit
+
+STOP_SIGNALS = frozenset({signal.SIGINT, signal.SIGTERM})
 
 
 class Delivery(NamedTuple):
@@ -112,7 +114,10 @@ class _RemoteJob(Job):
             self._channel = None
 
 
-def serve(channel: Channel, parent: int, queues: Sequence[QueueState], handling: Handling) -> NoReturn:
+def serve(
+    channel: Channel, parent: int, mask: Iterable[int], queues: Sequence[QueueState], handling: Handling
+) -> NoReturn:
+    """`STOP_SIGNALS` are blocked on entry. `mask` is the signal mask for the jobs."""
     status = 1
     try:
         # Ctrl-C then reaches only the parent, which can kill this process with its descendants. In a mere process
@@ -122,6 +127,9 @@ def serve(channel: Channel, parent: int, queues: Sequence[QueueState], handling:
         # A supervisor may send SIGTERM to all processes of the service, and the job must still finish.
         signal.signal(signal.SIGTERM, Handler(None, signal.getsignal(signal.SIGTERM) or signal.SIG_DFL))
         signal.set_wakeup_fd(-1)
+        for number in STOP_SIGNALS & signal.sigpending():  # these were meant for the parent
+            signal.sigwait([number])
+        signal.pthread_sigmask(signal.SIG_SETMASK, mask)
         with own_resources(), ExitStack() as hook, suppress(EOFError):
             channel.send(_enter_hook(hook, handling))
             while os.getppid() == parent and (delivery := channel.receive()) is not None:
