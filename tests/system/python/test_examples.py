@@ -51,7 +51,11 @@ def test_example_test_suite_passes(processes: Processes) -> None:
 
 def test_native_module_defines_everything_in_its_stubs(tmp_path: Path, processes: Processes) -> None:
     pytest.importorskip("mypy")
-    _, output = processes.run(sys.executable, "-m", "mypy.stubtest", "eventlog._core", cwd=tmp_path).finish()
+    # Otherwise mypy analyzes the whole package and every library that it imports, which is six times the work.
+    config = tmp_path / "mypy.ini"
+    config.write_text("[mypy]\nfollow_imports = skip\n")
+    stubtest = (sys.executable, "-m", "mypy.stubtest", "--mypy-config-file", config, "eventlog._core")
+    _, output = processes.run(*stubtest, cwd=tmp_path).finish()
     # Ignore stubtest's other findings, which are about nanobind's function and class types.
     assert re.search(r"checked 1 module|in 1 module", output.splitlines()[-1]), output
     assert re.findall(r".*not present.*", output) == []
