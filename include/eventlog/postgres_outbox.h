@@ -48,7 +48,9 @@ std::unique_ptr<SourceTask> PostgresOutbox(PostgresOutboxOptions options);
 
 // Creates the table if it is missing. A relay does that too, but only after Connector::Start has
 // returned, so call this before the first append unless a migration has created the table. Several
-// workers may call it concurrently, outside a transaction. Blocks until PostgreSQL responds.
+// workers may call it concurrently. The schema must exist. Blocks until PostgreSQL responds.
+// InvalidArgument (kInvalidOption): `table` is invalid, as in PostgresOutboxOptions.
+// FailedPrecondition: the connection is in a transaction, or an unrelated table has the name.
 // Unavailable: the connection was lost; other PostgreSQL errors are as in AppendToOutbox.
 [[nodiscard]] absl::Status CreatePostgresOutbox(pg_conn* connection,
                                                 std::string_view table = "eventlog_outbox");

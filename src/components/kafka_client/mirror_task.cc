@@ -190,7 +190,7 @@ absl::Status MirrorTask::Prepare(const std::string& topic) {
   }
   if (remote == 0) {
     EVENTLOG_RETURN_IF_ERROR(
-        CreateTopicLike(producer_->client(), *log_, local, options_.replication_factor).status());
+        CreateTopicLike(producer_->client(), local, options_.replication_factor).status());
   } else if (remote < count && is_ours) {
     EVENTLOG_RETURN_IF_ERROR(AddPartitions(producer_->client(), topic, count));
   } else {

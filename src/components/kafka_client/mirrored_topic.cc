@@ -133,11 +133,12 @@ NewTopic PositionsTopic(std::string_view mirror, int32_t replication_factor) {
           .configs = {{"cleanup.policy", "compact"}}};
 }
 
-absl::StatusOr<Configs> CreateTopicLike(const Client& client, const Log& log,
-                                        const TopicDescription& local, int32_t replication_factor,
-                                        bool only_check) {
+absl::StatusOr<Configs> CreateTopicLike(const Client& client, const TopicDescription& local,
+                                        int32_t replication_factor, bool only_check) {
   const NewTopic topic = TopicLike(local, replication_factor);
-  const int64_t largest = BatchBytesOf({}) + log.options().max_record_bytes;
+  // Not this log's max_record_bytes, because another open of it may have had a higher one.
+  constexpr int64_t kMaxRecordBytes = 64 << 20;
+  const int64_t largest = BatchBytesOf({}) + kMaxRecordBytes;
   const auto broker = DescribeBrokerConfigs(client);
   if (broker.ok() && NumberIn(*broker, "message.max.bytes") < largest) {
     NewTopic large = topic;
@@ -203,8 +204,7 @@ absl::StatusOr<std::vector<std::string>> FindObstacles(const Client& client, Log
   std::vector<std::string> obstacles;
   std::map<std::string, std::string> configs;
   if (remote_partitions == 0) {
-    const auto creates =
-        CreateTopicLike(client, log, local, replication_factor, /*only_check=*/true);
+    const auto creates = CreateTopicLike(client, local, replication_factor, /*only_check=*/true);
     if (absl::IsUnavailable(creates.status())) return creates.status();
     if (!creates.ok()) return std::vector<std::string>{std::string(creates.status().message())};
     EVENTLOG_ASSIGN_OR_RETURN(auto broker, DescribeBrokerConfigs(client));

@@ -24,11 +24,10 @@ NewTopic PositionsTopic(std::string_view mirror, int32_t replication_factor);
 absl::StatusOr<std::vector<TopicDescription>> TopicsOf(Log& log,
                                                        const std::vector<std::string>& names);
 // Creates the cluster topic that mirrors this local topic, like CreateTopic. If the cluster's
-// default size limit is too low for the log's largest record, it raises the topic's limit if it
+// default size limit is too low for the largest possible record, it raises the topic's limit if it
 // may.
-absl::StatusOr<Configs> CreateTopicLike(const Client& client, const Log& log,
-                                        const TopicDescription& local, int32_t replication_factor,
-                                        bool only_check = false);
+absl::StatusOr<Configs> CreateTopicLike(const Client& client, const TopicDescription& local,
+                                        int32_t replication_factor, bool only_check = false);
 
 // The limits of a cluster topic on the records that it accepts and retains.
 struct RemoteTopicLimits {

@@ -108,6 +108,11 @@ TEST_CASE("workers that start together on an empty database can append at once")
   CatchUp(relay);
   CHECK(Orders(log) == "x x x x");
   CHECK_FALSE(CreatePostgresOutbox(sessions[0].get(), "no_schema.outbox").ok());
+  CHECK(absl::IsInvalidArgument(CreatePostgresOutbox(sessions[0].get(), "x'y")));
+  RunSql(sessions[0].get(), "CREATE TABLE unrelated(id int)");
+  CHECK(absl::IsFailedPrecondition(CreatePostgresOutbox(sessions[0].get(), "unrelated")));
+  RunSql(sessions[0].get(), "BEGIN");
+  CHECK(absl::IsFailedPrecondition(CreatePostgresOutbox(sessions[0].get())));
 }
 
 TEST_CASE("outbox events arrive in commit order, grouped by transaction") {

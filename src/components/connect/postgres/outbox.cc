@@ -61,6 +61,8 @@ bool IsNotificationDue(const PGconn* connection, std::string_view table) {
 }
 
 constexpr char kFindTable[] = "SELECT to_regclass('OUTBOX')::text";
+constexpr char kFindTopicColumn[] =
+    "SELECT 1 FROM pg_attribute WHERE attrelid = to_regclass('OUTBOX') AND attname = 'topic'";
 
 // Query for the next batch. It returns at most $1 rows, and stops once their values total $2 bytes.
 // NUMBER is replaced with the first expression of the table's index.
@@ -139,8 +141,14 @@ absl::Status CreateIfMissing(std::string_view table,
     return PQgetisnull(found.get(), 0, 0) == 0;
   };
   EVENTLOG_ASSIGN_OR_RETURN(const bool existed, exists());
-  if (existed) return absl::OkStatus();
-  const absl::Status created = run(PostgresOutboxSchema(table)).status();
+  if (existed) {
+    EVENTLOG_ASSIGN_OR_RETURN(const Result columns, run(ForTable(table, kFindTopicColumn)));
+    if (PQntuples(columns.get()) > 0) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        fmt::format("the table {} exists, but is no eventlog outbox; choose another name", table));
+  }
+  const absl::Status created =
+      run("SET LOCAL client_min_messages = warning; " + PostgresOutboxSchema(table)).status();
   return created.ok() || exists().value_or(false) ? absl::OkStatus() : created;
 }
 
@@ -395,12 +403,22 @@ std::unique_ptr<SourceTask> PostgresOutbox(PostgresOutboxOptions options) {
 }
 
 absl::Status CreatePostgresOutbox(pg_conn* connection, std::string_view table) {
-  return postgres::CreateIfMissing(
-      table, [connection](const std::string& sql) -> absl::StatusOr<postgres::Result> {
-        postgres::Result result(PQexec(connection, sql.c_str()));
-        EVENTLOG_RETURN_IF_ERROR(postgres::StatusOf(connection, result.get()));
-        return result;
-      });
+  if (!postgres::IsPlainName(table)) {
+    return internal::MakeError(ErrorReason::kInvalidOption,
+                               "the name of an outbox table must consist of lowercase letters, "
+                               "digits and '_', optionally with a schema");
+  }
+  if (const PGTransactionStatusType state = PQtransactionStatus(connection);
+      state == PQTRANS_INTRANS || state == PQTRANS_INERROR) {
+    return absl::FailedPreconditionError(
+        "CreatePostgresOutbox cannot run in a transaction, which a concurrent call would abort");
+  }
+  const auto run = [connection](const std::string& sql) -> absl::StatusOr<postgres::Result> {
+    postgres::Result result(PQexec(connection, sql.c_str()));
+    EVENTLOG_RETURN_IF_ERROR(postgres::StatusOf(connection, result.get()));
+    return result;
+  };
+  return postgres::CreateIfMissing(table, run);
 }
 
 absl::Status AppendToOutbox(pg_conn* connection, std::string_view topic,
