@@ -2,6 +2,7 @@
 // bytes of data and one tag. Each stored aggregate has 100 events, which are spread evenly over the
 // whole history. Every command has an ID, loads an aggregate and appends one event.
 #include <atomic>
+#include <ctime>
 #include <deque>
 #include <memory>
 #include <mutex>
@@ -9,6 +10,7 @@
 #include <thread>
 
 #include "eventlog/aggregates.h"
+#include "eventlog/projection.h"
 #include "harness/measure.h"
 #include "peers/sqlite_event_store.h"
 #include "workloads/benchmarks.h"
@@ -128,7 +130,7 @@ class OurStore final : public Contender {
 
   Log log_ = Value(Log::Open({.directory = directory()}));
   const EventStore store_ = Value(EventStore::Open(log_, "events"));
-  const Aggregates<Entity> aggregates_{store_};
+  const Aggregates<Entity> aggregates_{store_, {.cached_states = 0}};
 };
 
 // Each thread has a connection. Writers queue on a mutex instead of sleeping in the busy handler.
@@ -187,6 +189,66 @@ Measurement LoadMicros(Contender& ours, Contender& theirs) {
   return {1e6 * Median(seconds[0]), 1e6 * Median(seconds[1])};
 }
 
+// Returns the CPU time of the process per call, in microseconds.
+double CpuMicros(int count, const std::function<void(int i)>& call) {
+  const std::clock_t start = std::clock();
+  for (int i = 0; i < count; ++i) call(i);
+  return 1e6 * static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC / count;
+}
+
+// A store that lives for one measurement.
+struct FreshStore {
+  explicit FreshStore(const Settings& settings) : scratch(settings.directory) {}
+  void Change(const std::string& stream) const {
+    const auto decide = [](const Entity&) { return std::vector<Entity::Event>{Changed{kValue}}; };
+    Check(entities.Execute(stream, "", decide).status());
+  }
+
+  const Scratch scratch;
+  Log log = Value(Log::Open({.directory = scratch.path()}));
+  const EventStore store = Value(EventStore::Open(log, "events"));
+  const Aggregates<Entity> entities{store};
+};
+
+Measurement RecentAndNewAggregate(const Settings& settings) {
+  const FreshStore fresh(settings);
+  Check(fresh.store.Append(std::vector(1000, EventOf(0))).status());
+  fresh.Change(StreamOf(0));
+  return {CpuMicros(500, [&](int /*i*/) { fresh.Change(StreamOf(0)); }),
+          CpuMicros(500, [&](int i) { fresh.Change(StreamOf(1 + i)); })};
+}
+
+Measurement WithAndWithoutIdleProjections(const Settings& settings) {
+  const FreshStore fresh(settings);
+  const double without = CpuMicros(2000, [&](int i) { fresh.Change(StreamOf(i)); });
+  std::vector<Projection> projections;
+  while (projections.size() < 10) {
+    projections.push_back(Value(Projection::Start(
+        fresh.store, {.name = StreamOf(std::ssize(projections)),
+                      .query = {{.types = {"Other"}}},
+                      .apply = [](const EventView&, WriteBatch&) { return absl::OkStatus(); }})));
+  }
+  return {CpuMicros(2000, [&](int i) { fresh.Change(StreamOf(-1 - i)); }), without};
+}
+
+// A million courses are defined, and one of them has 100 enrolments.
+Measurement CourseQueryMicros(const Settings& settings) {
+  const FreshStore fresh(settings);
+  std::vector<NewEvent> commit;
+  for (int64_t i = 1; i <= 1'000'000; ++i) {
+    commit.push_back({.type = "Defined", .data = kValue, .tags = {"course:" + std::to_string(i)}});
+    if (i % 10'000 != 0) continue;
+    commit.push_back({.type = "Enrolled", .tags = {"course:5"}});
+    Check(fresh.store.Append(std::exchange(commit, {})).status());
+  }
+  EventPage page;
+  const auto query = [&] {
+    Check(fresh.store.Read({{.tags = {"course:5"}, .types = {"Defined", "Enrolled"}}}, {}, &page));
+    Check(page.size() == 101, "the query has missed events");
+  };
+  return {1e6 * Median(SecondsInTurn(200, {query})[0])};
+}
+
 }  // namespace
 
 Benchmarks EventStoreBenchmarks(const Settings& settings) {
@@ -222,6 +284,23 @@ Benchmarks EventStoreBenchmarks(const Settings& settings) {
                                 sqlite().CommandsPerSecond(commands / 10)};
            },
        .remark = "16 threads; one transaction per command"},
+      {.name = "event_store_recent_aggregate_vs_new",
+       .unit = "microseconds of CPU time",
+       .versus = "a command on a new aggregate",
+       .bar = AtMost(2, 1.2),
+       .measure = [=] { return RecentAndNewAggregate(settings); },
+       .remark = "the aggregate has 1,000 events, and is cached"},
+      {.name = "event_store_idle_projections_vs_none",
+       .unit = "microseconds of CPU time",
+       .versus = "a command without projections",
+       .bar = AtMost(2, 1.2),
+       .measure = [=] { return WithAndWithoutIdleProjections(settings); },
+       .remark = "ten projections that no event matches"},
+      {.name = "event_store_course_query",
+       .unit = "microseconds",
+       .bar = AtMost(1000, 300),
+       .measure = [=] { return CourseQueryMicros(settings); },
+       .remark = "a tag with 101 events, and a type with a million"},
       {.name = "event_store_load_10M_vs_1M",
        .unit = "microseconds",
        .versus = small,

@@ -14,6 +14,7 @@
 #include "eventlog/errors.h"
 #include "eventlog/event_store/command.h"
 #include "eventlog/event_store/event.h"
+#include "eventlog/event_store/listing.h"
 #include "eventlog/event_store/subscription.h"
 #include "eventlog/log.h"
 
@@ -31,10 +32,22 @@ struct EventStoreOptions {
 // The current state of an event store.
 struct EventStoreDescription {
   int64_t head = kStartPosition;  // the position of the last commit
-  // Erasures that are running or were interrupted. Their events are hidden, but may be on disk.
+  // Erasures that are running, were interrupted or wait for their deadline. Their events are
+  // hidden, but may be on disk.
   std::vector<Erasure> unfinished_erasures = {};
   // The last error with which this handle or a copy has failed to save a snapshot.
   absl::Status snapshot_error = {};
+  // The unfinished erasures whose deadline has passed. Call FinishErasures.
+  std::vector<Erasure> overdue_erasures = {};
+  // The earliest deadline of the unfinished erasures. Infinite past: one is from Erase. Infinite
+  // future: there are none.
+  absl::Time erasure_deadline = absl::InfiniteFuture();
+};
+
+// The result of EventStore::Hide.
+struct HiddenEvents {
+  int64_t position = kStartPosition;  // of the last notice, or kStartPosition without erasures
+  int64_t events = 0;                 // how many visible events matched
 };
 
 // A handle to an event store, which is one topic with one partition. Thread-safe and cheap to copy.
@@ -44,12 +57,14 @@ struct EventStoreDescription {
 // all methods of Topic have; InvalidArgument (kInvalidOption: the message names the argument and
 // its limit); DataLoss (kCorruptData); FailedPrecondition (kInCallback: called by a handler of
 // Execute, which must use its Command instead). Methods that write also fail and block like
-// Log::Write, and wait for commands that they would otherwise starve.
+// Log::Write, and wait for commands that they would otherwise starve. A checkpoint or an `after`
+// that a restore has discarded fails with OutOfRange (kLogTruncated); ActualOffset is the last
+// position that the restore has kept. An Interruptible ends waits for other callers.
 class EventStore {
  public:
   // Opens the store, and creates its topics `name` and `name`.snapshots if they do not exist. If
-  // the log is writable, finishes interrupted erasures, which blocks like Erase. If a full disk or
-  // a corrupt segment prevents that, the store still opens, and Describe lists them.
+  // the log is writable, finishes interrupted and overdue erasures, which blocks like Erase. If a
+  // full disk or a corrupt segment prevents that, the store still opens, and Describe lists them.
   // FailedPrecondition (kConfigMismatch: `name` is an ordinary topic, or has other options);
   // NotFound (kUnknownTopic) in a read-only log; Unimplemented with OpenKafka; also the errors of
   // Log::OpenTopic.
@@ -80,9 +95,16 @@ class EventStore {
   [[nodiscard]] absl::StatusOr<int64_t> Version(std::string_view stream) const;
   // Returns the head and the unfinished work.
   [[nodiscard]] absl::StatusOr<EventStoreDescription> Describe() const;
+  // Returns stream names, types or tags of visible events, sorted. Reads every event, with memory
+  // for only the result.
+  [[nodiscard]] absl::StatusOr<std::vector<NameSummary>> ListNames(const NameQuery& query) const;
+  // Returns every erasure that has begun, oldest first.
+  [[nodiscard]] absl::StatusOr<std::vector<ErasureSummary>> ListErasures() const;
+  // Returns the subscriptions and consumer groups that have committed a checkpoint, sorted by name.
+  [[nodiscard]] absl::StatusOr<std::vector<SubscriptionSummary>> ListSubscriptions() const;
 
-  // Creates a subscription. OutOfRange (kBeyondHighWatermark): its checkpoint is beyond the head,
-  // for example after a restore. Also errors and blocking as Log::NewConsumer.
+  // Creates a subscription. OutOfRange (kBeyondHighWatermark): its checkpoint is beyond the head.
+  // Also errors and blocking as Log::NewConsumer.
   [[nodiscard]] absl::StatusOr<EventSubscription> Subscribe(SubscriptionOptions options) const;
   // Waits until the subscription with this name, in any process, has committed a checkpoint of at
   // least `position`. DeadlineExceeded (kTimedOut); ActualOffset is its checkpoint.
@@ -98,10 +120,21 @@ class EventStore {
   // Like Erase for each, but rewrites each segment only once. Returns the position of the last
   // notice, or kStartPosition if the list is empty.
   [[nodiscard]] absl::StatusOr<int64_t> EraseAll(const std::vector<Erasure>& erasures) const;
+  // Like EraseAll, but returns once the events are invisible, and leaves them in the files. Call
+  // FinishErasures within `remove_within`, which is finite and not negative. After that, Describe
+  // reports the erasures as overdue, and Open finishes them.
+  [[nodiscard]] absl::StatusOr<HiddenEvents> Hide(const std::vector<Erasure>& erasures,
+                                                  absl::Duration remove_within) const;
+  // Removes all hidden events from the files, whatever their deadline, as Erase does too. Errors
+  // and blocking as Erase.
+  [[nodiscard]] absl::Status FinishErasures() const;
 
  private:
-  friend struct event_store_internal::StateFolder;
+  friend class event_store_internal::Store;
   std::shared_ptr<event_store_internal::Store> state_;
 };
+
+// Returns the names of the log's event stores, sorted. Errors as Log::ListTopics. Does not block.
+[[nodiscard]] absl::StatusOr<std::vector<std::string>> ListEventStores(const Log& log);
 
 }  // namespace eventlog::inline v1

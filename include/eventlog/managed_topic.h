@@ -22,6 +22,12 @@ inline constexpr char kIndexedHeaderPrefix = '@';
 // header instead of the key. Log::Backup reports records as lost if they were erased without one.
 inline constexpr std::string_view kErasedHeaderPrefix = "el.erased";
 
+// A restore skips over a billion offsets of a managed topic, so that it never reuses those of the
+// lost records. The record after the gap has this header, and neither a key nor a value. Its header
+// kPositionHeader has the offset after which the gap begins, in decimal, unless that is -1.
+inline constexpr Header kRestoredHeader = {"@restored", "gap"};
+inline constexpr std::string_view kPositionHeader = "el.position";
+
 // Selects the records that have all of these indexed headers. A Header with an empty name stands
 // for the record's key. An empty selector selects every record. It consists of views.
 using RecordSelector = std::vector<Header>;

@@ -36,7 +36,7 @@ set(linux
   client/log_backup engine/engine_read_only engine/engine_shared engine/log_tailer
   engine/partition_tailer
   net/standby_thread net/frame_client net/listener net/loop net/tcp_link net/tcp_transport net/tls
-  security/digest)
+  console/event_stores security/digest)
 list(JOIN linux | linux)
 add_executable(broker ${src}/os/posix/system_clock.cc)
 set(components ${src}/components)

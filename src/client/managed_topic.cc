@@ -126,7 +126,9 @@ absl::Status ReadSelected(const TopicState& topic, ManagedRead* read, ConsumerRe
     return ScanAll(topic, read, records);
   }
   RecordCopier copier(topic, records);
-  return SearchSelectors(partition, read, [&](const KeyedRecord& found) { copier.Add(0, found); });
+  return SelectorSearch(partition, read).Run([&](const KeyedRecord& found) {
+    copier.Add(0, found);
+  });
 }
 
 }  // namespace

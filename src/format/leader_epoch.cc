@@ -26,7 +26,7 @@ bool IsFromOtherRestore(int32_t epoch, const EpochHistory& history) {
   if (!IsRestoredEpoch(epoch)) return false;
   if (epoch > history.current_epoch) return true;
   for (const int32_t own : {history.record_epoch, history.current_epoch}) {
-    if (EpochBlockStart(own) != EpochBlockStart(epoch)) continue;
+    if (EpochBlockStart(own) != EpochBlockStart(epoch) || IsBackupEpoch(own)) continue;
     return static_cast<uint64_t>(std::abs(own - epoch)) > history.generation;
   }
   return false;

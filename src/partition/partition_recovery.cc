@@ -9,6 +9,7 @@
 #include "fmt/format.h"
 #include "format/file_names.h"
 #include "io/durable_file.h"
+#include "partition/restore_gap.h"
 #include "partition/segment_repair.h"
 #include "partition/segment_set.h"
 #include "partition/tail.h"
@@ -69,6 +70,7 @@ class Recovery final : public PartitionRecovery {
   bool MustRenameLast() const;
   absl::Status MakeLastFilePlain();
   absl::Status WriteReplayed();
+  void DescribeResult(SegmentSet* segments);
   std::string PathOf(const FoundSegment& found) const {
     return SegmentPath(input_.name.directory, found.name);
   }
@@ -449,8 +451,11 @@ absl::Status Recovery::WriteReplayed() {
         AppendBatch(&segments, *batch, input_.config, input_.name.identity.Seed(), input_.now_ms));
     offset = batch->end_offset();
   }
+  if (input_.restore_gap > 0) {
+    EVENTLOG_RETURN_IF_ERROR(AppendRestoreGap(input_, &segments, &merged_end_));
+  }
   // On a full disk, the next partition needs the space that this one has preallocated.
-  if (offset > segment_end_) {
+  if (merged_end_ > segment_end_) {
     if (absl::Status trimmed = segments.Trim(); !trimmed.ok() && !IsDiskFull(trimmed))
       return trimmed;
   }
@@ -459,7 +464,12 @@ absl::Status Recovery::WriteReplayed() {
   if (changed_ && !syncs_directory) {
     EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(input_.name.directory));
   }
-  result_.partition.segments = segments.segments();
+  DescribeResult(&segments);
+  return absl::OkStatus();
+}
+
+void Recovery::DescribeResult(SegmentSet* segments) {
+  result_.partition.segments = segments->segments();
   result_.partition.log_start_offset = std::min(start_.log_start_offset, merged_end_);
   result_.partition.end_offset = merged_end_;
   result_.checkpoint.topic_id = input_.name.topic_id;
@@ -474,8 +484,7 @@ absl::Status Recovery::WriteReplayed() {
   result_.checkpoint.newest_append_ms = result_.partition.newest_append_ms;
   result_.partition.transactions = start_.transactions;
   result_.checkpoint.transactions = std::move(start_.transactions);
-  segments.Describe(&result_.checkpoint);
-  return absl::OkStatus();
+  segments->Describe(&result_.checkpoint);
 }
 
 absl::Status Recovery::Examine() {

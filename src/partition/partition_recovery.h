@@ -37,6 +37,7 @@ struct PartitionRecoveryInput {
   RecoveryMode mode = RecoveryMode::kRefuse;
   int64_t now_ms = 0;
   bool is_parent_synced = false;  // if the partition's directory exists, it is durable
+  int32_t restore_gap = 0;        // how many offsets to skip at the end; see restore_gap.h
 };
 
 struct PartitionRecoveryResult {

@@ -1,9 +1,6 @@
 #include "partition/selector_search.h"
 
 #include <algorithm>
-#include <map>
-#include <set>
-#include <vector>
 
 #include "base/error.h"
 #include "format/indexed_headers.h"
@@ -11,7 +8,8 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr std::size_t kSampledRecords = 32;
+// Reading this many records is cheaper than a lookup of the remaining terms.
+constexpr std::size_t kFewRecords = 8;
 constexpr std::size_t kRecordsPerStep = 128;
 
 bool HasTerm(const EncodedRecord& record, const Header& term) {
@@ -26,94 +24,127 @@ bool HasTerm(const EncodedRecord& record, const Header& term) {
   return has;
 }
 
-bool IsSelected(const EncodedRecord& record, absl::Span<const RecordSelector> any) {
-  return std::any_of(any.begin(), any.end(), [&](const RecordSelector& selector) {
-    return std::all_of(selector.begin(), selector.end(),
-                       [&](const Header& term) { return HasTerm(record, term); });
-  });
-}
-
-// Returns the offset of the term's kSampledRecords-th newest record, or -1 if it has fewer from
-// `begin` on. The lower the result, the rarer the term.
-absl::StatusOr<int64_t> SampleTerm(Partition* partition, const KeyHash& term, int64_t begin) {
-  const KeyWindow newest = {begin, partition->high_watermark(), kSampledRecords, true};
-  EVENTLOG_ASSIGN_OR_RETURN(const auto sample, KeyLookup(partition, term).FindCandidates(newest));
-  return sample.size() < kSampledRecords ? -1 : sample.back().offset;
-}
-
-absl::StatusOr<std::set<KeyHash>> RarestTerms(Partition* partition, const ManagedRead& read) {
-  const uint64_t seed = partition->name().identity.Seed();
-  std::set<KeyHash> chosen;
-  std::map<KeyHash, int64_t> samples;
-  for (const RecordSelector& selector : read.any) {
-    KeyHash rarest = HashTerm(selector.front(), seed);
-    for (std::size_t i = 0; selector.size() > 1 && i < selector.size(); ++i) {
-      const KeyHash term = HashTerm(selector[i], seed);
-      if (!samples.contains(term)) {
-        EVENTLOG_ASSIGN_OR_RETURN(samples[term], SampleTerm(partition, term, read.begin));
-      }
-      if (samples[term] < samples[rarest]) rarest = term;
-      if (samples[rarest] < 0) break;
-    }
-    chosen.insert(rarest);
-  }
-  return chosen;
-}
-
-// Returns the ascending candidates of all terms, and shrinks *window to the offsets for which the
-// result is complete.
-absl::StatusOr<std::vector<KeyCandidate>> MergeCandidates(Partition* partition,
-                                                          const std::set<KeyHash>& terms,
-                                                          KeyWindow* window) {
-  const auto precedes = [window](const KeyCandidate& a, const KeyCandidate& b) {
-    return window->backwards ? a.offset > b.offset : a.offset < b.offset;
-  };
-  std::vector<KeyCandidate> all;
-  for (const KeyHash& term : terms) {
-    EVENTLOG_ASSIGN_OR_RETURN(const auto found, KeyLookup(partition, term).FindCandidates(*window));
-    std::vector<KeyCandidate> merged;
-    merged.reserve(all.size() + found.size());
-    std::set_union(all.begin(), all.end(), found.begin(), found.end(), std::back_inserter(merged),
-                   precedes);
-    all = std::move(merged);
-    if (all.size() < window->max_records) continue;
-    all.resize(window->max_records);
-    if (window->backwards) {
-      window->begin = all.back().offset;
-    } else {
-      window->end = all.back().offset + 1;
-    }
-  }
-  if (window->backwards) std::reverse(all.begin(), all.end());
-  return all;
+bool IsSelected(const EncodedRecord& record, const RecordSelector& selector) {
+  return std::all_of(selector.begin(), selector.end(),
+                     [&](const Header& term) { return HasTerm(record, term); });
 }
 
 }  // namespace
 
-absl::Status SearchSelectors(Partition* partition, ManagedRead* read,
-                             absl::FunctionRef<void(const KeyedRecord&)> visit) {
-  KeyWindow window = {read->begin, read->end, static_cast<std::size_t>(read->max_records),
-                      read->backwards};
-  // Records are read in ascending order, so a backward search cannot stop after some steps.
-  if (read->backwards) window.max_records = std::min(window.max_records, kRecordsPerStep);
-  EVENTLOG_ASSIGN_OR_RETURN(const auto terms, RarestTerms(partition, *read));
-  EVENTLOG_ASSIGN_OR_RETURN(const auto candidates, MergeCandidates(partition, terms, &window));
-  KeyLookup reader(partition, KeyHash());
-  std::size_t bytes = 0;
-  absl::Span<const KeyCandidate> left = candidates;
-  while (!left.empty() && bytes < kManagedReadBytes) {
-    const absl::Span<const KeyCandidate> step = left.subspan(0, kRecordsPerStep);
-    EVENTLOG_RETURN_IF_ERROR(reader.VisitAt(step, [&](const KeyedRecord& found) {
-      if (!IsSelected(found.record, read->any)) return;
-      bytes += found.batch.records.size();
-      visit(found);
-    }));
-    left.remove_prefix(step.size());
+absl::StatusOr<const SelectorSearch::Candidates*> SelectorSearch::List(const Header& term,
+                                                                       const KeyWindow& window) {
+  const KeyHash hash = HashTerm(term, partition_->name().identity.Seed());
+  const auto [list, is_new] =
+      listed_.try_emplace({hash, window.begin, window.end, window.max_records});
+  if (is_new) {
+    EVENTLOG_ASSIGN_OR_RETURN(list->second, KeyLookup(partition_, hash).FindCandidates(window));
+    work_ += 1 + std::ssize(list->second);
   }
-  if (read->backwards) {
-    read->end = window.begin;
+  return &list->second;
+}
+
+bool SelectorSearch::ReachesFurther(const Candidates& a, const Candidates& b,
+                                    std::size_t wanted) const {
+  if (a.size() < wanted || b.size() < wanted) return a.size() < b.size();
+  return Precedes(b.back().offset, a.back().offset);
+}
+
+absl::Status SelectorSearch::Step(Cursor* cursor) {
+  KeyWindow& rest = cursor->rest;
+  const Candidates* best = nullptr;
+  for (const Header& term : *cursor->selector) {
+    KeyWindow window = rest;
+    if (best != nullptr && best->size() < rest.max_records) {
+      if (best->size() <= kFewRecords) break;
+      window.max_records = best->size();  // only a term with fewer records is better
+    }
+    EVENTLOG_ASSIGN_OR_RETURN(const Candidates* const list, List(term, window));
+    if (best == nullptr || ReachesFurther(*list, *best, rest.max_records)) best = list;
+  }
+  cursor->next = *best;
+  if (best->size() < rest.max_records) {
+    rest.begin = rest.end;
+  } else if (rest.backwards) {
+    rest.end = best->back().offset;
   } else {
-    read->begin = left.empty() ? window.end : left.front().offset;
+    rest.begin = best->back().offset + 1;
+  }
+  rest.max_records *= 2;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<SelectorSearch::Match>> SelectorSearch::Merge(KeyWindow* window) {
+  std::vector<Cursor> heap;
+  for (const RecordSelector& selector : read_->any) {
+    Cursor cursor = {&selector, *window};
+    cursor.rest.max_records = (window->max_records - 1) / read_->any.size() + 1;
+    EVENTLOG_RETURN_IF_ERROR(Step(&cursor));
+    if (!cursor.next.empty()) heap.push_back(cursor);
+  }
+  const auto is_later = [this](const Cursor& a, const Cursor& b) {
+    return Precedes(b.next.front().offset, a.next.front().offset);
+  };
+  std::make_heap(heap.begin(), heap.end(), is_later);
+  std::vector<Match> matches;
+  for (std::size_t records = 0; !heap.empty();) {
+    const KeyCandidate candidate = heap.front().next.front();
+    const bool is_new = matches.empty() || matches.back().candidate.offset != candidate.offset;
+    if (is_new && records == window->max_records) break;
+    if (is_new && ++records == window->max_records) {
+      (window->backwards ? window->begin : window->end) =
+          candidate.offset + (window->backwards ? 0 : 1);
+    }
+    std::pop_heap(heap.begin(), heap.end(), is_later);
+    Cursor& cursor = heap.back();
+    matches.push_back({candidate, cursor.selector});
+    cursor.next.remove_prefix(1);
+    if (cursor.next.empty() && cursor.rest.begin < cursor.rest.end &&
+        records < window->max_records) {
+      EVENTLOG_RETURN_IF_ERROR(Step(&cursor));
+    }
+    if (cursor.next.empty()) {
+      heap.pop_back();
+    } else {
+      std::push_heap(heap.begin(), heap.end(), is_later);
+    }
+  }
+  work_ += std::ssize(matches);
+  if (window->backwards) std::reverse(matches.begin(), matches.end());
+  return matches;
+}
+
+absl::Status SelectorSearch::Run(absl::FunctionRef<void(const KeyedRecord&)> visit) {
+  KeyWindow window = {read_->begin, read_->end, static_cast<std::size_t>(read_->max_records),
+                      read_->backwards};
+  // Records are read in ascending order, so a backward search cannot stop after some steps.
+  if (window.backwards) window.max_records = std::min(window.max_records, kRecordsPerStep);
+  EVENTLOG_ASSIGN_OR_RETURN(const std::vector<Match> matches, Merge(&window));
+  KeyLookup reader(partition_, KeyHash());
+  std::size_t bytes = 0;
+  auto unread = matches.begin();
+  auto match = matches.begin();
+  const auto check = [&](const KeyedRecord& found) {
+    bool is_selected = false;
+    for (; match != unread && match->candidate.offset <= found.offset(); ++match) {
+      is_selected = is_selected || (match->candidate.offset == found.offset() &&
+                                    IsSelected(found.record, *match->selector));
+    }
+    if (!is_selected) return;
+    bytes += found.batch.records.size();
+    visit(found);
+  };
+  for (Candidates step; unread != matches.end() && bytes < kManagedReadBytes; step.clear()) {
+    for (; unread != matches.end(); ++unread) {
+      if (!step.empty() && step.back().offset == unread->candidate.offset) continue;
+      if (step.size() == kRecordsPerStep) break;
+      step.push_back(unread->candidate);
+    }
+    EVENTLOG_RETURN_IF_ERROR(reader.VisitAt(step, check));
+  }
+  if (window.backwards) {
+    read_->end = window.begin;
+  } else {
+    read_->begin = unread == matches.end() ? window.end : unread->candidate.offset;
   }
   return absl::OkStatus();
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -59,6 +60,9 @@ class Command {
   // like any error. After an error other than that of `visit`, the attempt cannot commit.
   [[nodiscard]] absl::Status Read(const EventQuery& query,
                                   absl::FunctionRef<absl::Status(const EventView&)> visit);
+  // Like Read, but returns only the last matching event, without reading the others. The view is
+  // valid until the handler returns.
+  [[nodiscard]] absl::StatusOr<std::optional<EventView>> Last(const EventQuery& query);
   // Adds an event to the commit. Execute reports errors. Does not block.
   void Append(NewEvent event);
   // Jobs, offsets and records of other topics to store with the events. Empty in each attempt.

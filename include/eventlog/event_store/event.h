@@ -29,6 +29,11 @@ inline constexpr std::size_t kMaxEventTags = 64;
 // The maximum size of a stream name, a type, a tag and a command ID.
 inline constexpr std::size_t kMaxEventNameBytes = 1024;
 
+// The name of the metadata that all events of one business process share, such as a request's ID.
+inline constexpr std::string_view kCorrelationId = "correlation_id";
+// The name of the metadata that identifies the message or event that has caused an event.
+inline constexpr std::string_view kCausationId = "causation_id";
+
 // An event to append. Names are arbitrary bytes, and are compared exactly.
 struct NewEvent {
   std::string stream = {};             // empty: the event belongs to no stream
@@ -74,6 +79,11 @@ class EventView {
   absl::Time timestamp() const { return record_->timestamp(); }
   // A copy of NewEvent::metadata.
   Headers metadata() const;
+  // The metadata kCorrelationId and kCausationId. Empty if the event has none.
+  std::string_view correlation_id() const;
+  std::string_view causation_id() const;
+  // The ID of the event's command. Only the last event of a commit has it; otherwise empty.
+  std::string_view command_id() const;
   // The position that the event's append returned. It is the same for all events of one commit,
   // even if the event at that position is filtered out or erased.
   int64_t commit_position() const;
@@ -87,6 +97,10 @@ class EventView {
 
   const RecordView* record_;
 };
+
+// Returns the metadata for events that `cause` has caused. Their causation ID is its position in
+// decimal. Their correlation ID is its correlation ID or, if it has none, that position too.
+[[nodiscard]] Headers CausedBy(const EventView& cause);
 
 // Selects one page of the events that match a query.
 struct EventRange {

@@ -43,14 +43,20 @@ class EventSubscription {
   // Refills `page` with the next events, and advances the checkpoint. The page never ends inside a
   // commit. Waits up to `timeout` if nothing was appended. Returns an empty page early if only
   // events that do not match were appended, so that the caller can commit the new checkpoint.
+  // While that keeps happening, it first pauses for up to 20 ms of the timeout.
   // Cancelled (kWokenUp). After an error the page is empty and the checkpoint is unchanged.
   //
   // A subscription can lose its name in a failover (see Consumer::CheckMembership). Its commits are
   // then rejected, and Poll resumes at the committed checkpoint. FailedPrecondition (kGroupActive):
-  // another subscription has taken the name, or `after` was set; the subscription has stopped.
+  // another subscription has taken the name, or `after` or Seek has set the checkpoint; the
+  // subscription has stopped.
   [[nodiscard]] absl::Status Poll(absl::Duration timeout, EventPage* page);
   // As Consumer::Wakeup.
   void Wakeup();
+  // As Consumer::ReadyFd. It is also readable if only events that do not match were appended.
+  [[nodiscard]] absl::StatusOr<int> ReadyFd();
+  // Makes the next Poll return the events after `checkpoint`. Commits nothing. OutOfRange.
+  [[nodiscard]] absl::Status Seek(int64_t checkpoint);
   // Returns the position up to which Poll has returned all matching events. Does not block.
   [[nodiscard]] int64_t checkpoint() const;
   // Stores checkpoint() durably, unless it is stored already. Errors and blocking as

@@ -2,9 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <optional>
-#include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -103,18 +100,37 @@ struct Decoder<std::variant<Es...>> {
   }
 };
 
-// The type-independent part of Aggregates::Load.
-struct StateFolder {
-  int64_t snapshot_every = 0;
-  std::string_view snapshot_format = {};
-  std::function<absl::Status(const EventView&)> apply = {};
-  // Null if the state has no Serde. Returns nullopt if the bytes would not restore the state.
-  std::function<std::optional<std::string>()> serialize = {};
-  std::function<bool(std::string_view)> deserialize = {};  // false: the state is unchanged
+template <typename E>
+constexpr bool HasType(std::string_view type) {
+  if constexpr (HasPrevious<E>) {
+    if (HasType<typename E::Previous>(type)) return true;
+  }
+  return type == E::kType;
+}
 
-  // Restores the snapshot, applies the later events, and returns the stream's version.
-  absl::StatusOr<int64_t> Load(const EventStore& store, Command& command,
-                               std::string_view stream) const;
-};
+// Whether an alternative of the variant, or one of its previous versions, has this type.
+template <typename... Es>
+constexpr bool KnowsType(const std::variant<Es...>* /*variant*/, std::string_view type) {
+  return (HasType<Es>(type) || ...);
+}
+
+absl::Status VerificationError(std::string_view type, bool is_comparable);
+
+// Implements AggregateOptions::verify_events.
+template <typename... Es>
+absl::Status Verify(const std::variant<Es...>& event, const NewEvent& encoded) {
+  const auto verify = [&encoded]<typename E>(const E& original) {
+    if constexpr (std::equality_comparable<E> && Serializable<E>) {
+      const absl::StatusOr<E> decoded = SerdeFor<E>::Deserialize(encoded.data);
+      if (decoded.ok() && *decoded == original) return absl::OkStatus();
+    }
+    return std::is_empty_v<E> ? absl::OkStatus()
+                              : VerificationError(E::kType, std::equality_comparable<E>);
+  };
+  return std::visit(verify, event);
+}
+
+// Fails with Aborted (kConflict) unless `expected` is `version` or kAnyVersion.
+absl::Status CheckStreamVersion(std::string_view stream, int64_t version, int64_t expected);
 
 }  // namespace eventlog::inline v1::event_store_internal

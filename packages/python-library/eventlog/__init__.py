@@ -1,4 +1,4 @@
-"""An embedded, durable event log: topics, records, groups and job queues, without a server.
+"""An embedded, durable event log: topics, records, groups, job queues and event stores, without a server.
 
     with eventlog.open("shop") as log:
         orders = log.topic("orders")
@@ -11,7 +11,7 @@ Rules for the whole package:
 
 - Where bytes are expected, `str` is encoded as UTF-8. Durations are `timedelta` or seconds. Times are `datetime` with a
   time zone; a naive one raises `ValueError`.
-- All objects are thread-safe, except `Write` and `Consumer`.
+- All objects are thread-safe, except `Write`, `Consumer`, `Subscription` and `Transaction`.
 - Blocking calls release the GIL. Ctrl-C interrupts a wait for records or for another process.
 - In asyncio use `async for`, `async with` and `send`, which never block the event loop, and `asyncio.to_thread` for
   other calls.
@@ -26,7 +26,6 @@ from typing import Final
 from eventlog import _core
 from eventlog._api.log import Log, memory, open, restore
 from eventlog._api.queue import Queue
-from eventlog._api.write import Write
 from eventlog._base.arguments import Bytes, Durability, Headers, Place, Value
 from eventlog._base.errors import Closed, Conflict, Error, NoResult, Reason, Reject, TimeLimitExceeded
 from eventlog._base.time import Duration
@@ -34,9 +33,16 @@ from eventlog._connect.database import Database
 from eventlog._connect.inbox import Inbox
 from eventlog._connect.outbox import Backlog, Outbox
 from eventlog._core import DELETE, Record
+from eventlog._events.aggregates import Aggregates
+from eventlog._events.event import Commit, Erasure, Filter, RawEvent, Recorded, event
+from eventlog._events.projection import Projection
+from eventlog._events.store import EventStore
+from eventlog._events.subscription import Subscription
+from eventlog._events.transaction import Transaction
 from eventlog._jobs.job import Job, current_job
 from eventlog._jobs.job_ref import JobCounts, JobRef, JobState
 from eventlog._jobs.task import Task, TrackedTask
+from eventlog._jobs.write import Write
 from eventlog._topics.consumer import Consumer
 from eventlog._topics.topic import NEW, NO_RECORD, Topic
 from eventlog._worker.attempt import ChildHook, Hook
@@ -47,16 +53,21 @@ __all__ = [
     "DELETE",
     "NEW",
     "NO_RECORD",
+    "Aggregates",
     "Backlog",
     "Bytes",
     "ChildHook",
     "Closed",
+    "Commit",
     "Conflict",
     "Consumer",
     "Database",
     "Durability",
     "Duration",
+    "Erasure",
     "Error",
+    "EventStore",
+    "Filter",
     "Headers",
     "Hook",
     "Inbox",
@@ -68,17 +79,23 @@ __all__ = [
     "NoResult",
     "Outbox",
     "Place",
+    "Projection",
     "Queue",
+    "RawEvent",
     "Reason",
     "Record",
+    "Recorded",
     "Reject",
+    "Subscription",
     "Task",
     "TimeLimitExceeded",
     "Topic",
     "TrackedTask",
+    "Transaction",
     "Value",
     "Write",
     "current_job",
+    "event",
     "memory",
     "open",
     "restore",
@@ -88,5 +105,6 @@ __all__ = [
 for _kind in (
     Backlog, Closed, Conflict, Consumer, Error, Inbox, Job, JobCounts, JobRef, Log, NoResult, Outbox, Queue, Record,
     Reject, Task, TimeLimitExceeded, Topic, TrackedTask, Write,
+    Aggregates, Commit, Erasure, EventStore, Filter, Projection, RawEvent, Recorded, Subscription, Transaction,
 ):  # fmt: skip
     _kind.__module__ = __name__

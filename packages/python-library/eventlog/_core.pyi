@@ -1,9 +1,9 @@
 """Type stubs for native/module.cc. Only `Record` and `DELETE` are public."""
 
 import builtins
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime
-from typing import Final, final
+from typing import Final, TypeAlias, final
 
 VERSION: Final[str]
 
@@ -234,3 +234,66 @@ def write(
     jobs: Sequence[Hold],
     /,
 ) -> list[int]: ...
+
+# The stream, tags and types of each filter.
+_Query: TypeAlias = Sequence[tuple[str, Sequence[str], Sequence[str]]]
+# The stream, type, data, tags, expected version, schema version and metadata of each event.
+_NewEvents: TypeAlias = Sequence[tuple[str, str, str | bytes, Sequence[str], int, int, dict[str, str]]]
+
+class StoredEvent:
+    position: int
+    commit_position: int
+    millis: int
+    schema_version: int
+    stream: str
+    type: str
+    command_id: str
+    data: bytes
+    tags: tuple[str, ...]
+    metadata: dict[str, str]
+    erasure: tuple[str, str] | None
+
+class StreamMark:
+    version: int
+    last_erasure: int
+
+class Command:
+    def read(self, query: _Query, /) -> list[StoredEvent]: ...
+    def last(self, query: _Query, /) -> StoredEvent | None: ...
+    def fold(self, stream: str, mark: StreamMark, every: int, format: str, folder: object, /) -> None: ...
+    def add(
+        self, events: _NewEvents, appends: Sequence[tuple[Topic, Draft]], expectations: Sequence[Expectation], /
+    ) -> None: ...
+
+class EventStore:
+    @staticmethod
+    def open(log: Log, name: str, configs: Sequence[tuple[str, str]], retry_timeout: float, /) -> EventStore: ...
+    def append(
+        self,
+        events: _NewEvents,
+        command_id: str,
+        fail_if: _Query | None,
+        after: int,
+        appends: Sequence[tuple[Topic, Draft]],
+        expectations: Sequence[Expectation],
+        /,
+    ) -> tuple[int, bool]: ...
+    def execute(self, command_id: str, handler: Callable[[Command], bool], /) -> tuple[int, bool] | None: ...
+    def read(
+        self, query: _Query, after: int, before: int, limit: int, backwards: bool, /
+    ) -> tuple[list[StoredEvent], int, int, bool]: ...
+    def head(self) -> int: ...
+    def names(self, kind: str, prefix: str, /) -> dict[str, int]: ...
+    def lags(self) -> dict[str, int]: ...
+    def overdue(self) -> list[tuple[str, str]]: ...
+    def wait_for(self, name: str, position: int, seconds: float, /) -> None: ...
+    def hide(self, stream: str, tag: str, seconds: float, /) -> int: ...
+    def finish_erasures(self) -> None: ...
+
+class Subscription:
+    def __init__(self, store: EventStore, name: str, query: _Query, page_size: int, /) -> None: ...
+    def poll(self, checkpoint: int, /) -> tuple[list[StoredEvent], int]: ...
+    def commit(self, checkpoint: int, /) -> None: ...
+    def checkpoint(self) -> int: ...
+    def fileno(self) -> int: ...
+    def close(self) -> None: ...

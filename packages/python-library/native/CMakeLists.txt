@@ -18,8 +18,8 @@ function(eventlog_python_module target file headers nanobind)
     target_compile_definitions(${target}_nanobind PUBLIC NB_FREE_THREADED)
   endif()
 
-  set(sources calls.cc connector.cc consumer.cc events.cc jobs.cc log.cc module.cc process.cc
-    queue.cc records.cc topic.cc write.cc)
+  set(sources calls.cc connector.cc consumer.cc event_store.cc events.cc jobs.cc log.cc module.cc
+    process.cc queue.cc records.cc stored_events.cc subscription.cc topic.cc write.cc)
   if(WIN32)
     list(APPEND sources windows/system.cc)
   elseif(APPLE)
@@ -30,7 +30,8 @@ function(eventlog_python_module target file headers nanobind)
   list(TRANSFORM sources PREPEND ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/)
   add_library(${target} MODULE ${sources})
   target_compile_definitions(${target} PRIVATE EVENTLOG_VERSION="${eventlog_VERSION}")
-  target_link_libraries(${target} PRIVATE ${target}_nanobind eventlog_compile eventlog::testing)
+  target_link_libraries(${target} PRIVATE
+    ${target}_nanobind eventlog_compile eventlog::event_store eventlog::testing)
   # Export only the entry point, because another module in the process may use another Abseil.
   set(exports ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/exports)
   if(WIN32)

@@ -58,6 +58,21 @@ void GilRelease::Retake() {
   }
 }
 
+std::exception_ptr GilRelease::Suspend(absl::FunctionRef<void()> call) {
+  Retake();
+  std::exception_ptr exception;
+  try {
+    if (PyErr_Occurred() != nullptr) throw nb::python_error();  // of GivesUp
+    call();
+  } catch (const std::exception&) {
+    exception = std::current_exception();
+  } catch (...) {
+    SleepUntilExit();
+  }
+  thread_ = PyEval_SaveThread();
+  return exception;
+}
+
 void CatchThreadExits() {
   // The unwinding is not a C++ exception, so the pointer is null.
   nb::register_exception_translator([](const std::exception_ptr& exception, void* /*payload*/) {

@@ -5,9 +5,12 @@
 // shutdown.
 #pragma once
 
+#include <exception>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "eventlog/interruptible.h"
@@ -49,6 +52,8 @@ class GilRelease {
   // Called while waiting for another process: runs pending signal handlers, and asks waiting.py
   // whether to give up. Also returns true after an exception, which remains set.
   bool GivesUp();
+  // Runs `call` with the GIL, and returns its exception, if any. Destroy that with the GIL.
+  std::exception_ptr Suspend(absl::FunctionRef<void()> call);
 
  private:
   void Retake();
@@ -57,13 +62,17 @@ class GilRelease {
 };
 
 // Runs `call` without the GIL and returns its result. Rethrows an exception that a signal handler
-// raised while the call waited for another process.
+// raised while the call waited for another process. `call` may take the GilRelease.
 template <typename Call>
 auto Unlocked(const Call& call) {
   auto result = [&] {
     GilRelease release;
     const Interruptible interruptible([&release] { return release.GivesUp(); });
-    return call();
+    if constexpr (std::is_invocable_v<Call, GilRelease&>) {
+      return call(release);
+    } else {
+      return call();
+    }
   }();
   if (PyErr_Occurred() != nullptr) throw nb::python_error();
   return result;

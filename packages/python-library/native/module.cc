@@ -3,12 +3,15 @@
 #include "calls.h"
 #include "connector.h"
 #include "consumer.h"
+#include "event_store.h"
 #include "events.h"
 #include "jobs.h"
 #include "log.h"
 #include "process.h"
 #include "queue.h"
 #include "records.h"
+#include "stored_events.h"
+#include "subscription.h"
 #include "topic.h"
 #include "write.h"
 
@@ -27,4 +30,7 @@ NB_MODULE(_core, module) {
   BindQueue(module);
   BindJobs(module);
   BindWrite(module);
+  BindStoredEvents(module);
+  BindEventStore(module);
+  BindSubscription(module);
 }

@@ -14,19 +14,8 @@
 namespace eventlog::python {
 namespace {
 
-using Appends = std::vector<std::pair<const Topic*, const Draft*>>;
 // The last done record of each group and partition, regardless of the order of the calls.
 using Commits = std::map<std::pair<std::string, TopicPartition>, const ReadRecord*>;
-
-// The expected version of a key that a Write depends on.
-struct Expectation {
-  Expectation(const Topic& its_topic, nb::handle its_key, nb::handle its_version)
-      : topic(its_topic), key(its_key, "a key"), version(ToVersion(its_version)) {}
-
-  Topic topic;
-  Bytes key;
-  int64_t version;
-};
 
 Commits ToCommits(const Log& log, const std::vector<const ReadRecord*>& done) {
   Commits commits;
@@ -54,17 +43,14 @@ void NoteCommits(const Commits& commits, const absl::Status& written) {
 }
 
 std::vector<int64_t> WriteAll(OpenLog& open, const Appends& appends,
-                              const std::vector<const Expectation*>& expectations,
+                              const Expectations& expectations,
                               const std::vector<const ReadRecord*>& done,
                               const std::vector<Hold*>& jobs) {
   const Commits commits = ToCommits(open.log, done);
   std::vector<RecordMetadata> stored;
   Run([&] {
     WriteBatch batch;
-    for (const auto& [topic, draft] : appends) batch.Append(*topic, draft->view());
-    for (const Expectation* const one : expectations) {
-      batch.ExpectVersion(one->topic, one->key.view(), one->version);
-    }
+    AddTo(&batch, appends, expectations);
     for (const auto& [_, last] : commits) batch.CommitOffsets(last->origin->group, {last->next()});
     for (const Hold* const hold : jobs) batch.Accept(hold->job());
     absl::Status written = open.log.Write(batch, &stored);
@@ -79,6 +65,13 @@ std::vector<int64_t> WriteAll(OpenLog& open, const Appends& appends,
 }
 
 }  // namespace
+
+void AddTo(WriteBatch* batch, const Appends& appends, const Expectations& expectations) {
+  for (const auto& [topic, draft] : appends) batch->Append(*topic, draft->view());
+  for (const Expectation* const one : expectations) {
+    batch->ExpectVersion(one->topic, one->key.view(), one->version);
+  }
+}
 
 void BindWrite(nb::module_& module) {
   nb::class_<Expectation>(module, "Expectation")

@@ -21,6 +21,7 @@ using Action = std::function<absl::StatusOr<int>(Output*)>;
 
 void AddTopicCommands(CLI::App* app, Action* action);
 void AddGroupCommands(CLI::App* app, Action* action);
+void AddEventsCommands(CLI::App* app, Action* action);
 void AddQueueCommands(CLI::App* app, Action* action);
 // A job ID may begin with a dash, which CLI11 would parse as an option. If `word` is such an ID,
 // returns it with a prefix that the `queue` commands remove again. Returns other words unchanged.

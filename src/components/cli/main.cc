@@ -72,6 +72,7 @@ int Main(int argc, char** argv) {
   AddConsume(&app, &action);
   AddGroupCommands(&app, &action);
   AddQueueCommands(&app, &action);
+  AddEventsCommands(&app, &action);
   AddReplicaCommands(&app, &action);
   AddStats(&app, &action);
   AddTop(&app, &action);

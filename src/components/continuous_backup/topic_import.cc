@@ -4,16 +4,19 @@
 #include <utility>
 
 #include "backup/backup_directory.h"
+#include "backup/closed_topic.h"
 #include "backup/referenced_ends.h"
 #include "backup/replica_state.h"
 #include "base/error.h"
 #include "catalog/checkpoint_file.h"
 #include "catalog/pending_catalog.h"
+#include "catalog/topic_config.h"
 #include "eventlog/log.h"
 #include "fmt/format.h"
 #include "format/restore_staging.h"
 #include "inspect/stored_log.h"
 #include "io/durable_file.h"
+#include "partition/restore_gap.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -111,7 +114,7 @@ absl::Status TopicImport::MoveSegments(const Checkpoint& copy, int32_t old_id, i
 }
 
 absl::Status TopicImport::Commit(int32_t leader_epoch, bool precedes_deletion) {
-  EVENTLOG_ASSIGN_OR_RETURN(const LogMetadataFiles copy, ReadMetadataFiles(file_system_, staging_));
+  EVENTLOG_ASSIGN_OR_RETURN(LogMetadataFiles copy, ReadMetadataFiles(file_system_, staging_));
   const CatalogTopic* const topic =
       FindCatalogTopic(copy.catalog, FindTopicId(copy.catalog, options_.topic));
   if (topic == nullptr) {
@@ -123,6 +126,13 @@ absl::Status TopicImport::Commit(int32_t leader_epoch, bool precedes_deletion) {
   auto& [checkpoint, catalog] = log_;
   const int32_t id = catalog.next_topic_id++;
   EVENTLOG_RETURN_IF_ERROR(AddGroups(*topic, id, precedes_deletion));
+  checkpoint.leader_epoch = std::max(checkpoint.leader_epoch, leader_epoch);
+  if (IsManaged(topic->configs)) {
+    copy.checkpoint.leader_epoch = checkpoint.leader_epoch;
+    EVENTLOG_RETURN_IF_ERROR(
+        AddRestoreGap(file_system_, staging_, *topic, ChooseRestoreGap(Random::System()),
+                      absl::ToUnixMillis(options_.clock->Now()), &copy.checkpoint));
+  }
   // Until the commit, the files are those of a deleted topic, which recovery removes.
   EVENTLOG_RETURN_IF_ERROR(
       ReplacedFile(file_system_, CatalogPath(directory_)).Replace(EncodeCatalog(catalog)));
@@ -130,7 +140,6 @@ absl::Status TopicImport::Commit(int32_t leader_epoch, bool precedes_deletion) {
   catalog.topics.emplace_back(*topic).id = id;
   EVENTLOG_RETURN_IF_ERROR(
       ReplaceFile(file_system_, PendingCatalogPath(directory_), EncodeCatalog(catalog)));
-  checkpoint.leader_epoch = std::max(checkpoint.leader_epoch, leader_epoch);
   ReplacedFile file(file_system_, CheckpointPath(directory_));
   EVENTLOG_RETURN_IF_ERROR(WriteCheckpoint(&file, checkpoint));
   return ResolvePendingCatalog(file_system_, directory_);

@@ -6,6 +6,7 @@
 #include "event_store/event_format.h"
 #include "event_store/page_reader.h"
 #include "event_store/validation.h"
+#include "eventlog/interruptible.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1 {
@@ -19,12 +20,22 @@ constexpr int64_t kAttemptsPerReservation = 4;
 // A reservation normally holds off erasures before that, but a read-only log cannot make one.
 constexpr int64_t kInterruptionsBeforeBuffering = 3;
 
-thread_local const Store* store_of_handler = nullptr;
+// A handler may execute a command of another store.
+struct RunningHandler {
+  const Store* store;
+  const RunningHandler* outer;
+};
+thread_local const RunningHandler* running_handler = nullptr;
 
 }  // namespace
 
-absl::Status CheckNotInHandler(const Store* store) {
-  if (store != store_of_handler) return absl::OkStatus();
+absl::Status CheckUsable(const Store* store) {
+  if (store == nullptr) {
+    return internal::MakeError(ErrorReason::kClosed, "the event store is not open");
+  }
+  const RunningHandler* handler = running_handler;
+  while (handler != nullptr && !handler->store->IsSameAs(*store)) handler = handler->outer;
+  if (handler == nullptr) return absl::OkStatus();
   return internal::MakeError(
       ErrorReason::kInCallback,
       "a command handler cannot use the store directly, because conflicts would not be detected; "
@@ -50,7 +61,7 @@ absl::StatusOr<CommitResult> ExecuteCommand(Store* store, std::string_view id,
     absl::StatusOr<CommitResult> result = attempt.Run(handler, &ticket);
     if (!attempt.is_stale()) return result;
     if (attempt.was_interrupted()) ++interruptions;
-    if (store->clock()->Monotonic() >= deadline) {
+    if (store->clock()->Monotonic() >= deadline || internal::IsInterrupted()) {
       return internal::Annotate(
           result.status(), fmt::format("the command conflicted {} times within retry_timeout ({})",
                                        attempts, absl::FormatDuration(store->retry_timeout())));
@@ -75,9 +86,9 @@ Ticket CommandAttempt::Reserve() const {
 absl::StatusOr<CommitResult> CommandAttempt::Run(CommandHandler handler, Ticket* ticket) {
   Command command(this);
   const absl::Duration start = Clock::System()->Monotonic();
-  absl::Cleanup leave = [outer = std::exchange(store_of_handler, store_)] {
-    store_of_handler = outer;
-  };
+  const RunningHandler running = {store_, running_handler};
+  running_handler = &running;
+  absl::Cleanup leave = [&running] { running_handler = running.outer; };
   const absl::Status handled = handler(command);
   std::move(leave).Invoke();
   handler_time_ = Clock::System()->Monotonic() - start;
@@ -102,10 +113,30 @@ absl::StatusOr<CommitResult> CommandAttempt::Run(CommandHandler handler, Ticket*
   return result;
 }
 
-absl::Status CommandAttempt::Read(const EventQuery& query, int64_t after, EventVisitor visit) {
+absl::Status CommandAttempt::DependOn(const EventQuery& query) {
   read_error_.Update(CheckQuery(query));
   EVENTLOG_RETURN_IF_ERROR(read_error_);
   options_.conditions.push_back({query, view_.head, /*fail_if_erased=*/true});
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::optional<EventView>> CommandAttempt::Last(const EventQuery& query) {
+  EVENTLOG_RETURN_IF_ERROR(DependOn(query));
+  const std::vector<RecordSelector> any = SelectorsOf(query);
+  BufferedReader::Events& events = kept_.emplace_front();
+  if (buffers_reads()) {
+    read_error_.Update(ReadBuffered(any, kStartPosition, &events));
+  } else {
+    EventPage& page = events.pages.emplace_back();
+    read_error_.Update(ReadPage(any, {.limit = 1, .backwards = true}, &page));
+    events.visible.assign(page.begin(), page.end());
+  }
+  EVENTLOG_RETURN_IF_ERROR(read_error_);
+  return events.visible.empty() ? std::nullopt : std::optional(events.visible.back());
+}
+
+absl::Status CommandAttempt::Read(const EventQuery& query, int64_t after, EventVisitor visit) {
+  EVENTLOG_RETURN_IF_ERROR(DependOn(query));
   const std::vector<RecordSelector> any = SelectorsOf(query);
   if (buffers_reads()) {
     BufferedReader::Events events;
@@ -157,6 +188,10 @@ absl::Status CommandAttempt::Restart(std::string_view why) {
 absl::Status Command::Read(const EventQuery& query,
                            absl::FunctionRef<absl::Status(const EventView&)> visit) {
   return attempt_->Read(query, kStartPosition, visit);
+}
+
+absl::StatusOr<std::optional<EventView>> Command::Last(const EventQuery& query) {
+  return attempt_->Last(query);
 }
 
 void Command::Append(NewEvent event) { attempt_->Append(std::move(event)); }

@@ -2,6 +2,7 @@
 // into a condition of its commit.
 #pragma once
 
+#include <forward_list>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -15,8 +16,9 @@ namespace eventlog::inline v1::event_store_internal {
 using CommandHandler = absl::FunctionRef<absl::Status(Command&)>;
 using EventVisitor = absl::FunctionRef<absl::Status(const EventView&)>;
 
-// Fails with kInCallback if this thread is running a handler of the store.
-absl::Status CheckNotInHandler(const Store* store);
+// Fails with kClosed for null, and with kInCallback if this thread is running a handler of the
+// store.
+absl::Status CheckUsable(const Store* store);
 
 absl::StatusOr<CommitResult> ExecuteCommand(Store* store, std::string_view id,
                                             CommandHandler handler);
@@ -48,12 +50,15 @@ class CommandAttempt {
   absl::Duration handler_time() const { return handler_time_; }
   // Command::Read for the events after a position.
   absl::Status Read(const EventQuery& query, int64_t after, EventVisitor visit);
+  absl::StatusOr<std::optional<EventView>> Last(const EventQuery& query);
   // Ends this attempt, and returns the error for the handler.
   absl::Status Restart(std::string_view why);
   void Append(NewEvent event) { events_.push_back(std::move(event)); }
   WriteBatch& batch() { return batch_; }
 
  private:
+  // Makes the commit conditional on the result of the query.
+  absl::Status DependOn(const EventQuery& query);
   absl::Status ReadBuffered(absl::Span<const RecordSelector> any, int64_t after,
                             BufferedReader::Events* events);
   absl::Status ReadPage(absl::Span<const RecordSelector> any, const EventRange& range,
@@ -66,6 +71,7 @@ class CommandAttempt {
   std::vector<NewEvent> events_;
   WriteBatch batch_;
   std::optional<BufferedReader> buffered_reader_;
+  std::forward_list<BufferedReader::Events> kept_;  // the results of Last
   absl::Status read_error_;
   absl::Duration handler_time_;
   bool is_stale_ = false;

@@ -6,6 +6,7 @@
 #include "event_store/event_format.h"
 #include "event_store/page_reader.h"
 #include "event_store/validation.h"
+#include "eventlog/internal/typed_events.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::event_store_internal {
@@ -20,6 +21,13 @@ std::string VersionText(int64_t version) {
 }
 
 }  // namespace
+
+absl::Status CheckStreamVersion(std::string_view stream, int64_t version, int64_t expected) {
+  if (expected == kAnyVersion || version == expected) return absl::OkStatus();
+  return Conflict(fmt::format("stream {} has {}, but the append expected {}", Quoted(stream),
+                              VersionText(version), VersionText(expected)),
+                  version);
+}
 
 absl::StatusOr<std::optional<CommitResult>> FindCommand(const Store& store, std::string_view id) {
   if (id.empty()) return std::nullopt;
@@ -107,7 +115,7 @@ absl::Status CommitWriter::CheckConditions(const StoreView& view) const {
 
 absl::Status CommitWriter::CheckCondition(const StoreView& view,
                                           const EventCondition& condition) const {
-  EVENTLOG_RETURN_IF_ERROR(CheckPosition("after", condition.after, view.head));
+  EVENTLOG_RETURN_IF_ERROR(view.CheckPosition("after", condition.after));
   if (condition.after == view.head) return absl::OkStatus();
   if (condition.fail_if_erased && view.last_erasure > condition.after) {
     return Conflict(fmt::format("an erasure began at position {}, after {}", view.last_erasure,
@@ -128,10 +136,7 @@ absl::Status CommitWriter::CheckVersion(const StoreView& view, const NewEvent& e
   EVENTLOG_ASSIGN_OR_RETURN(
       const int64_t version,
       LastPosition(store_, view, {SelectorOfStream(event.stream)}, kStartPosition));
-  if (version == event.expected_version) return absl::OkStatus();
-  return Conflict(fmt::format("stream {} has {}, but the append expected {}", Quoted(event.stream),
-                              VersionText(version), VersionText(event.expected_version)),
-                  version);
+  return CheckStreamVersion(event.stream, version, event.expected_version);
 }
 
 absl::Status CommitWriter::OfEvent(const absl::Status& error, std::size_t index) const {

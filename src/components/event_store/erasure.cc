@@ -9,7 +9,9 @@
 #include "base/error.h"
 #include "base/no_cancellation.h"
 #include "event_store/event_format.h"
+#include "event_store/page_reader.h"
 #include "event_store/validation.h"
+#include "eventlog/interruptible.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::event_store_internal {
@@ -35,8 +37,7 @@ class EventRemover {
   absl::Status Add(const RecordView& event) {
     EVENTLOG_RETURN_IF_ERROR(DeleteSnapshot(event.key()));
     if (const auto id = event.headers().Last(kCommandHeader)) {
-      commands_.emplace_back().headers =
-          Headers({{kCommandHeader, *id}, {kPositionHeader, std::to_string(event.offset())}});
+      commands_.push_back(CommandRecord(*id, event.offset()));
       command_bytes_ += id->size() + kCommandOverheadBytes;
     }
     positions_.push_back(event.offset());
@@ -75,19 +76,20 @@ class EventRemover {
 
 absl::Status TryFinishErasures(Store* store, const ConsumerGroupMetadata& lock) {
   EVENTLOG_ASSIGN_OR_RETURN(const StoreView view, store->View());
-  if (view.unfinished == nullptr) return absl::OkStatus();
+  if (view.unfinished.empty()) return absl::OkStatus();
+  const ErasureNotices notices = view.unfinished.All();
   EventRemover remover(store, lock);
   const auto remove = [&](const RecordSelector& selector, int64_t notice) {
     return ForEachRecord(store->topic(), {{&selector, 1}, 0, notice},
                          [&](const RecordView& event) { return remover.Add(event); });
   };
-  for (const auto& [stream, notice] : view.unfinished->streams) {
+  for (const auto& [stream, notice] : notices.streams) {
     // A repair may have removed all events of the stream, and left its snapshot.
     EVENTLOG_RETURN_IF_ERROR(remover.DeleteSnapshot(stream));
-    EVENTLOG_RETURN_IF_ERROR(remove(SelectorOfStream(stream), notice));
+    EVENTLOG_RETURN_IF_ERROR(remove(SelectorOfStream(stream), notice.position));
   }
-  for (const auto& [tag, notice] : view.unfinished->tags) {
-    EVENTLOG_RETURN_IF_ERROR(remove({Header{kTagHeader, tag}}, notice));
+  for (const auto& [tag, notice] : notices.tags) {
+    EVENTLOG_RETURN_IF_ERROR(remove({Header{kTagHeader, tag}}, notice.position));
   }
   EVENTLOG_RETURN_IF_ERROR(remover.Flush());
   EVENTLOG_ASSIGN_OR_RETURN(const int64_t tombstones_end, store->snapshots().EndOffset());
@@ -107,7 +109,10 @@ absl::StatusOr<Consumer> LockErasures(Store* store, absl::Duration timeout) {
   constexpr absl::Duration kPause = absl::Milliseconds(10);
   for (;; timeout -= kPause) {
     auto lock = store->log().NewConsumer({.group = store->name() + ".erasure"});
-    if (ReasonOf(lock.status()) != ErrorReason::kGroupActive || timeout < kPause) return lock;
+    if (ReasonOf(lock.status()) != ErrorReason::kGroupActive || timeout < kPause ||
+        internal::IsInterrupted()) {
+      return lock;
+    }
     internal::UncancellableSleep(kPause);
   }
 }
@@ -130,41 +135,79 @@ absl::Status FinishErasures(Store* store, absl::Duration lock_timeout, IfLocked 
   }
 }
 
-absl::StatusOr<Record> NoticeOf(const Erasure& erasure) {
-  if (erasure.stream.empty() == erasure.tag.empty()) {
-    return Invalid("an erasure needs either a stream or a tag");
-  }
-  const Header target = erasure.tag.empty() ? Header{kErasedStreamHeader, erasure.stream}
-                                            : Header{kErasedTagHeader, erasure.tag};
-  EVENTLOG_RETURN_IF_ERROR(CheckName("the name to erase", target.value.view()));
-  return Record{.headers = Headers({kErasureStarted, target})};
-}
-
-}  // namespace
-
-absl::StatusOr<int64_t> EraseEvents(Store* store, const std::vector<Erasure>& erasures) {
+absl::StatusOr<std::vector<Record>> NoticesOf(const std::vector<Erasure>& erasures) {
   std::vector<Record> notices;
   for (const Erasure& erasure : erasures) {
     absl::StatusOr<Record> notice = NoticeOf(erasure);
     if (!notice.ok()) return internal::WithFailedIndex(notice.status(), notices.size());
     notices.push_back(*std::move(notice));
   }
+  return notices;
+}
+
+absl::StatusOr<int64_t> AppendNotices(Store* store, const std::vector<Record>& notices) {
   EVENTLOG_RETURN_IF_ERROR(store->topic().CheckErasable());
   store->reservations().AwaitAll();
   const std::vector<ProducerRecord> views(notices.begin(), notices.end());
   absl::StatusOr<int64_t> position = store->topic().Write({.records = views});
-  if (ReasonOf(position.status()) == ErrorReason::kRecordTooLarge) {
-    return internal::Annotate(
-        position.status(),
-        fmt::format("cannot erase {} names in one call; split the list", erasures.size()));
+  if (ReasonOf(position.status()) != ErrorReason::kRecordTooLarge) return position;
+  return internal::Annotate(
+      position.status(),
+      fmt::format("cannot erase {} names in one call; split the list", notices.size()));
+}
+
+// Counts the events in (after, view.head] that `view` shows and an erasure includes.
+absl::StatusOr<int64_t> CountEvents(Store* store, const StoreView& view,
+                                    const std::vector<Erasure>& erasures, int64_t after) {
+  std::vector<RecordSelector> any;
+  any.reserve(erasures.size());
+  for (const Erasure& erasure : erasures) any.push_back(SelectorOfErasure(erasure));
+  int64_t count = 0;
+  EventPage page;
+  for (EventRange range = {.after = after}; !page.caught_up(); range = page.next()) {
+    EVENTLOG_RETURN_IF_ERROR(PageReader(store, any, &page).ReadAt(view, range));
+    count += std::ssize(page);
   }
-  EVENTLOG_RETURN_IF_ERROR(position.status());
+  return count;
+}
+
+}  // namespace
+
+absl::StatusOr<int64_t> EraseEvents(Store* store, const std::vector<Erasure>& erasures) {
+  EVENTLOG_ASSIGN_OR_RETURN(const std::vector<Record> notices, NoticesOf(erasures));
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t position, AppendNotices(store, notices));
+  EVENTLOG_RETURN_IF_ERROR(RemoveHiddenEvents(store));
+  return position;
+}
+
+absl::StatusOr<HiddenEvents> HideEvents(Store* store, const std::vector<Erasure>& erasures,
+                                        absl::Duration remove_within) {
+  if (remove_within < absl::ZeroDuration() || remove_within == absl::InfiniteDuration()) {
+    return Invalid("remove_within must be finite, and 0 or more");
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(std::vector<Record> notices, NoticesOf(erasures));
+  EVENTLOG_RETURN_IF_ERROR(store->topic().CheckErasable());
+  const int64_t deadline_ms = absl::ToUnixMillis(store->clock()->Now() + remove_within);
+  for (Record& notice : notices) notice.headers.Add(kDeadlineHeader, std::to_string(deadline_ms));
+  // Count first, because any process may remove the events as soon as they are hidden.
+  EVENTLOG_ASSIGN_OR_RETURN(StoreView view, store->View());
+  HiddenEvents hidden;
+  EVENTLOG_ASSIGN_OR_RETURN(hidden.events, CountEvents(store, view, erasures, kStartPosition));
+  EVENTLOG_ASSIGN_OR_RETURN(hidden.position, AppendNotices(store, notices));
+  const int64_t counted = std::exchange(view.head, hidden.position);
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t newer, CountEvents(store, view, erasures, counted));
+  hidden.events += newer;
+  return hidden;
+}
+
+absl::Status RemoveHiddenEvents(Store* store) {
+  EVENTLOG_RETURN_IF_ERROR(store->topic().CheckErasable());
   // Continue without the lock eventually, because its holder may be suspended.
   const absl::Status finished = FinishErasures(store, absl::Seconds(5), IfLocked::kContinue);
-  if (finished.ok()) return position;
+  if (finished.ok()) return finished;
   return internal::Annotate(
       finished, fmt::format("the erased events of {} are hidden, but may remain on disk until the "
-                            "next Erase or EventStore::Open",
+                            "next Erase or FinishErasures",
                             store->name()));
 }
 

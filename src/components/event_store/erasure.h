@@ -15,7 +15,12 @@ namespace eventlog::inline v1::event_store_internal {
 
 // Performs all steps, and returns the position of the last notice.
 absl::StatusOr<int64_t> EraseEvents(Store* store, const std::vector<Erasure>& erasures);
-// Performs steps 2 to 4 for all unfinished erasures, unless a live process is doing so.
+// Performs step 1.
+absl::StatusOr<HiddenEvents> HideEvents(Store* store, const std::vector<Erasure>& erasures,
+                                        absl::Duration remove_within);
+// Performs steps 2 to 4 for all unfinished erasures.
+absl::Status RemoveHiddenEvents(Store* store);
+// Like RemoveHiddenEvents, unless a live process is doing the same.
 absl::Status ResumeErasures(Store* store);
 
 }  // namespace eventlog::inline v1::event_store_internal

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "event_store/validation.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 
@@ -16,6 +17,8 @@ std::optional<int64_t> ParseDecimal(std::string_view text) {
   return number;
 }
 
+}  // namespace
+
 Headers HeadersOf(const NewEvent& event) {
   Headers headers;
   headers.Add(kTypeHeader, event.type);
@@ -27,7 +30,20 @@ Headers HeadersOf(const NewEvent& event) {
   return headers;
 }
 
-}  // namespace
+absl::StatusOr<Record> NoticeOf(const Erasure& erasure) {
+  if (erasure.stream.empty() == erasure.tag.empty()) {
+    return Invalid("an erasure needs either a stream or a tag");
+  }
+  const Header target = erasure.tag.empty() ? Header{kErasedStreamHeader, erasure.stream}
+                                            : Header{kErasedTagHeader, erasure.tag};
+  EVENTLOG_RETURN_IF_ERROR(CheckName("the name to erase", target.value.view()));
+  return Record{.headers = Headers({kErasureStarted, target})};
+}
+
+Record CommandRecord(std::string_view command_id, int64_t position) {
+  return {.headers =
+              Headers({{kCommandHeader, command_id}, {kPositionHeader, std::to_string(position)}})};
+}
 
 EncodedCommit::EncodedCommit(const std::vector<NewEvent>& events, std::string_view command_id)
     : headers_(std::max<std::size_t>(events.size(), command_id.empty() ? 0 : 1)),
@@ -70,7 +86,17 @@ std::optional<Erasure> ErasureIn(const RecordView& record) {
   return erasure;
 }
 
+absl::Time DeadlineIn(const RecordView& notice) {
+  const std::optional<int64_t> deadline_ms = NumberIn(notice.headers(), kDeadlineHeader);
+  return deadline_ms.has_value() ? absl::FromUnixMillis(*deadline_ms) : absl::InfinitePast();
+}
+
 RecordSelector SelectorOfStream(std::string_view stream) { return {Header{.value = stream}}; }
+
+RecordSelector SelectorOfErasure(const Erasure& erasure) {
+  return erasure.tag.empty() ? SelectorOfStream(erasure.stream)
+                             : RecordSelector{Header{kTagHeader, erasure.tag}};
+}
 
 // The terms are in the order of their usual selectivity, in which the search tries them.
 std::vector<RecordSelector> SelectorsOf(const EventQuery& query) {

@@ -19,7 +19,7 @@ inline constexpr std::string_view kTagHeader = "@tag";
 inline constexpr std::string_view kCommandHeader = "@command";
 inline constexpr std::string_view kCommitHeader = "el.commit";
 inline constexpr std::string_view kSchemaHeader = "el.schema";
-inline constexpr std::string_view kPositionHeader = "el.position";
+inline constexpr std::string_view kDeadlineHeader = "el.deadline";
 inline constexpr std::string_view kTombstonesHeader = "el.tombstones";
 inline constexpr std::string_view kErasedStreamHeader = kErasedHeaderPrefix;
 inline constexpr std::string_view kErasedTagHeader = "el.erased@tag";
@@ -30,6 +30,13 @@ inline bool IsEvent(const RecordView& record) { return !record.is_tombstone(); }
 inline bool IsReservedHeader(std::string_view name) {
   return name.starts_with(kIndexedHeaderPrefix) || name.starts_with("el.");
 }
+
+// Returns the headers of an event, except those that describe its commit.
+Headers HeadersOf(const NewEvent& event);
+// Returns the notice of an erasure. InvalidArgument (kInvalidOption).
+absl::StatusOr<Record> NoticeOf(const Erasure& erasure);
+// Returns the record that keeps the ID of a command whose event at `position` is erased.
+Record CommandRecord(std::string_view command_id, int64_t position);
 
 // The records of one commit. They point into this object and into the events.
 class EncodedCommit {
@@ -59,9 +66,12 @@ struct CommitBounds {
 CommitBounds CommitOf(const RecordView& record);
 // Returns what the record erases, if it is an erasure notice.
 std::optional<Erasure> ErasureIn(const RecordView& record);
+// Returns when the events of a notice must be removed from the files.
+absl::Time DeadlineIn(const RecordView& notice);
 
 // The results point into the arguments.
 RecordSelector SelectorOfStream(std::string_view stream);
+RecordSelector SelectorOfErasure(const Erasure& erasure);
 std::vector<RecordSelector> SelectorsOf(const EventQuery& query);
 
 // Calls `visit` for all records of a forward read, and stops at its first error.

@@ -37,10 +37,36 @@ Headers EventView::metadata() const {
   return metadata;
 }
 
+std::string_view EventView::correlation_id() const {
+  return record_->headers().Last(kCorrelationId).value_or("");
+}
+
+std::string_view EventView::causation_id() const {
+  return record_->headers().Last(kCausationId).value_or("");
+}
+
+std::string_view EventView::command_id() const {
+  return record_->headers().Last(event_store_internal::kCommandHeader).value_or("");
+}
+
 int64_t EventView::commit_position() const { return event_store_internal::CommitOf(*record_).last; }
 
 std::optional<Erasure> EventView::erasure() const {
   return event_store_internal::ErasureIn(*record_);
+}
+
+Headers CausedBy(const EventView& cause) {
+  const std::string position = std::to_string(cause.position());
+  const std::string_view correlation = cause.correlation_id();
+  return Headers({{kCorrelationId, correlation.empty() ? std::string_view(position) : correlation},
+                  {kCausationId, position}});
+}
+
+absl::Status event_store_internal::VerificationError(std::string_view type, bool is_comparable) {
+  return Invalid(fmt::format(
+      "cannot verify the event {}: {}", Quoted(type),
+      is_comparable ? "it decodes to another event; its Serde omits a member, or rounds one"
+                    : "it has no operator=="));
 }
 
 absl::Status event_store_internal::DecodeError(const EventView& event, const absl::Status& why) {

@@ -19,8 +19,7 @@ namespace {
 constexpr std::size_t kMaxStoreNameBytes = 239;  // leaves room for ".snapshots"
 
 absl::Status CheckOpen(const std::shared_ptr<event_store_internal::Store>& state) {
-  if (state != nullptr) return CheckNotInHandler(state.get());
-  return internal::MakeError(ErrorReason::kClosed, "the event store is not open");
+  return CheckUsable(state.get());
 }
 
 absl::Status CheckOpen(const std::unique_ptr<event_store_internal::Subscriber>& state) {
@@ -56,7 +55,8 @@ absl::StatusOr<std::shared_ptr<event_store_internal::Store>> OpenStore(
   // No erasure could find the snapshots of a deleted store with the same name.
   if (end == 0 && cache.watermarks.log_end_offset > 0)
     EVENTLOG_RETURN_IF_ERROR(state->cache().Clear());
-  if (view.unfinished == nullptr || !topic->CheckErasable().ok()) return state;
+  const bool is_due = view.unfinished.All().FirstDeadline() <= state->clock()->Now();
+  if (!is_due || !topic->CheckErasable().ok()) return state;
   const absl::Status finished = ResumeErasures(state.get());
   if (finished.ok() || IsRetriable(finished) || absl::IsDataLoss(finished)) return state;
   return finished;
@@ -115,10 +115,12 @@ absl::StatusOr<int64_t> EventStore::Version(std::string_view stream) const {
 absl::StatusOr<EventStoreDescription> EventStore::Describe() const {
   EVENTLOG_RETURN_IF_ERROR(CheckOpen(state_));
   EVENTLOG_ASSIGN_OR_RETURN(const event_store_internal::StoreView view, state_->View());
-  EventStoreDescription description = {.head = view.head,
-                                       .snapshot_error = state_->snapshots().last_error()};
-  if (view.unfinished != nullptr) description.unfinished_erasures = view.unfinished->List();
-  return description;
+  const event_store_internal::ErasureNotices unfinished = view.unfinished.All();
+  return EventStoreDescription{.head = view.head,
+                               .unfinished_erasures = unfinished.DueAt(absl::InfiniteFuture()),
+                               .snapshot_error = state_->snapshots().last_error(),
+                               .overdue_erasures = unfinished.DueAt(state_->clock()->Now()),
+                               .erasure_deadline = unfinished.FirstDeadline()};
 }
 
 absl::StatusOr<EventSubscription> EventStore::Subscribe(SubscriptionOptions options) const {
@@ -145,6 +147,17 @@ absl::StatusOr<int64_t> EventStore::EraseAll(const std::vector<Erasure>& erasure
   return EraseEvents(state_.get(), erasures);
 }
 
+absl::StatusOr<HiddenEvents> EventStore::Hide(const std::vector<Erasure>& erasures,
+                                              absl::Duration remove_within) const {
+  EVENTLOG_RETURN_IF_ERROR(CheckOpen(state_));
+  return HideEvents(state_.get(), erasures, remove_within);
+}
+
+absl::Status EventStore::FinishErasures() const {
+  EVENTLOG_RETURN_IF_ERROR(CheckOpen(state_));
+  return RemoveHiddenEvents(state_.get());
+}
+
 EventSubscription::EventSubscription() = default;
 EventSubscription::~EventSubscription() = default;
 EventSubscription::EventSubscription(EventSubscription&&) noexcept = default;
@@ -158,6 +171,16 @@ absl::Status EventSubscription::Poll(absl::Duration timeout, EventPage* page) {
 
 void EventSubscription::Wakeup() {
   if (state_ != nullptr) state_->Wakeup();
+}
+
+absl::StatusOr<int> EventSubscription::ReadyFd() {
+  EVENTLOG_RETURN_IF_ERROR(CheckOpen(state_));
+  return state_->ReadyFd();
+}
+
+absl::Status EventSubscription::Seek(int64_t checkpoint) {
+  EVENTLOG_RETURN_IF_ERROR(CheckOpen(state_));
+  return state_->Seek(checkpoint);
 }
 
 int64_t EventSubscription::checkpoint() const {

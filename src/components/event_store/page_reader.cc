@@ -31,6 +31,8 @@ absl::Status PageReader::Read(const EventRange& range) {
 
 absl::Status PageReader::ReadCurrent(const EventRange& range) {
   EVENTLOG_ASSIGN_OR_RETURN(StoreView view, store_->View());
+  EVENTLOG_RETURN_IF_ERROR(mode_ == Mode::kPoll ? view.CheckPosition("the checkpoint", range.after)
+                                                : view.CheckKept("after", range.after));
   for (;;) {
     EVENTLOG_RETURN_IF_ERROR(ReadAt(view, range));
     EVENTLOG_ASSIGN_OR_RETURN(StoreView now, store_->View());
@@ -55,8 +57,10 @@ absl::Status PageReader::ReadAt(const StoreView& view, const EventRange& range) 
                       .end = end,
                       .max_records = std::min(range.limit, kMaxChunkRecords),
                       .backwards = range.backwards};
+  view.SkipGaps(&read);
   while (read.begin < read.end && std::ssize(events) < range.limit && bytes_ < kPageBytes) {
     EVENTLOG_RETURN_IF_ERROR(ReadChunk(view, &read));
+    view.SkipGaps(&read);
     // Doubling bounds the number of searches if few of the candidates match.
     read.max_records = std::min(2 * read.max_records, kMaxChunkRecords);
   }
@@ -76,6 +80,9 @@ absl::Status PageReader::ReadAt(const StoreView& view, const EventRange& range) 
   }
   page_->caught_up_ = read.begin >= read.end;
   page_->checkpoint_ = std::max(range.after, (range.backwards ? end : read.begin) - 1);
+  if (const RestoreGap* const gap = view.GapAt(page_->checkpoint_)) {
+    page_->checkpoint_ = gap->last_kept;  // `before` is in the gap
+  }
   page_->next_ = range;
   if (range.backwards) {
     page_->next_.before = read.end;
@@ -91,10 +98,9 @@ absl::Status PageReader::ReadChunk(const StoreView& view, ManagedRead* read) {
   EVENTLOG_RETURN_IF_ERROR(store_->topic().Read(read, &records));
   std::vector<EventView>& events = page_->events_;
   const std::ptrdiff_t before = std::ssize(events);
-  const ErasureNotices* const hidden = view.unfinished.get();
   for (const RecordView& record : records) {
     const bool is_returned = IsEvent(record)
-                                 ? hidden == nullptr || !hidden->Include(EventView(&record))
+                                 ? !view.unfinished.Include(EventView(&record))
                                  : mode_ == Mode::kPoll && ErasureIn(record).has_value();
     if (!is_returned) continue;
     events.push_back(EventView(&record));

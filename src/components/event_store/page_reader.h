@@ -20,6 +20,7 @@ class PageReader {
       : store_(store), any_(any), page_(page), mode_(mode) {}
 
   static void Clear(EventPage* page);
+  static EventView ViewOf(const RecordView& record) { return EventView(&record); }
   // Reads the current events. After an error the page is empty.
   absl::Status Read(const EventRange& range);
   // Reads through `view`, and leaves it to the caller to check that the view is still valid.

@@ -8,6 +8,7 @@
 #include "base/no_cancellation.h"
 #include "event_store/event_format.h"
 #include "eventlog/clock.h"
+#include "eventlog/interruptible.h"
 #include "eventlog/serde.h"
 
 namespace eventlog::inline v1::event_store_internal {
@@ -15,6 +16,7 @@ namespace {
 
 constexpr std::string_view kReservationKey = "reservation";
 constexpr absl::Duration kMinTurn = absl::Milliseconds(100);
+constexpr absl::Duration kMaxPause = absl::Milliseconds(100);  // as Interruptible requires
 constexpr absl::Duration kMaxMargin = absl::Seconds(10);
 constexpr int64_t kRecentRecords = 16'384;  // older reservations are not read
 
@@ -153,7 +155,8 @@ void Reservations::AwaitRelease(Ticket other, absl::Duration timeout, std::size_
         return;
       }
     }
-    internal::UncancellableSleep(std::max(min_pause, waited / 8));
+    if (internal::IsInterrupted()) return;
+    internal::UncancellableSleep(std::min(std::max(min_pause, waited / 8), kMaxPause));
   }
 }
 

@@ -1,5 +1,6 @@
 #include "event_store/snapshots.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/checksum.h"
@@ -14,6 +15,29 @@ namespace {
 constexpr std::string_view kFormatHeader = "el.format";
 constexpr std::string_view kTimestampHeader = "el.timestamp";
 constexpr std::string_view kLastErasureHeader = "el.erasure";
+constexpr std::string_view kOtherHeader = "el.other";
+constexpr std::size_t kMaxOtherFormats = 3;
+
+std::vector<Snapshot> SnapshotsIn(Record record) {
+  const HeadersView headers = record.headers.view();
+  const auto format = headers.Last(kFormatHeader);
+  const auto version = NumberIn(headers, kPositionHeader);
+  const auto timestamp_ms = NumberIn(headers, kTimestampHeader);
+  if (!record.value.has_value() || !format.has_value() || !version.has_value() ||
+      !timestamp_ms.has_value()) {
+    return {};
+  }
+  std::vector<Snapshot> all;
+  all.push_back({std::string(*format), *version, *timestamp_ms,
+                 NumberIn(headers, kLastErasureHeader).value_or(kStartPosition),
+                 *std::move(record.value)});
+  for (const Header& header : headers) {
+    if (header.key != kOtherHeader) continue;
+    absl::StatusOr<Snapshot> other = Snapshot::Serde::Deserialize(header.value.view());
+    if (other.ok()) all.push_back(*std::move(other));
+  }
+  return all;
+}
 
 }  // namespace
 
@@ -25,43 +49,56 @@ std::string Snapshots::KeyOf(std::string_view stream) const {
   return fmt::format("{:016x}{:016x}", hash.high, hash.low);
 }
 
-std::optional<Snapshot> Snapshots::Find(const StoreView& view, std::string_view stream,
-                                        std::string_view format) const {
+std::vector<Snapshot> Snapshots::FindAll(const StoreView& view, std::string_view stream) const {
   const auto cache = cache_->Get();
-  if (!cache.ok()) return std::nullopt;
+  if (!cache.ok()) return {};
   absl::StatusOr<Record> record = cache->topic.Latest(KeyOf(stream));
-  if (!record.ok() || !record->value.has_value()) return std::nullopt;
-  const HeadersView headers = record->headers.view();
-  const auto version = NumberIn(headers, kPositionHeader);
-  const auto timestamp_ms = NumberIn(headers, kTimestampHeader);
-  const int64_t last_erasure = NumberIn(headers, kLastErasureHeader).value_or(kStartPosition);
-  if (headers.Last(kFormatHeader) != format || !version.has_value() || !timestamp_ms.has_value() ||
-      (view.unfinished != nullptr && last_erasure < view.last_erasure)) {
-    return std::nullopt;
-  }
+  if (!record.ok()) return {};
   // A process that lags behind the writer may not have seen the tombstone of a finished erasure.
-  if (last_erasure < view.last_erasure && cache->watermarks.high_watermark < view.tombstones_end &&
-      !events_.CheckErasable().ok())
-    return std::nullopt;
-  return Snapshot{*version, *timestamp_ms, *std::move(record->value)};
+  const bool may_lack_tombstone =
+      !view.unfinished.empty() ||
+      (cache->watermarks.high_watermark < view.tombstones_end && !events_.CheckErasable().ok());
+  std::vector<Snapshot> all = SnapshotsIn(*std::move(record));
+  std::erase_if(all, [&](const Snapshot& each) {
+    return (may_lack_tombstone && each.last_erasure < view.last_erasure) ||
+           view.GapAt(each.last_erasure) != nullptr;
+  });
+  return all;
 }
 
-void Snapshots::Save(const StoreView& view, std::string_view stream, std::string_view format,
-                     const Snapshot& snapshot) {
-  const auto cache = cache_->Get();
-  if (!cache.ok()) return RecordError(stream, cache.status());
-  WriteBatch batch;
-  batch.Append(cache->topic,
-               {.key = KeyOf(stream),
-                .value = snapshot.state,
-                .headers = {{kFormatHeader, format},
-                            {kPositionHeader, std::to_string(snapshot.version)},
-                            {kTimestampHeader, std::to_string(snapshot.timestamp_ms)},
-                            {kLastErasureHeader, std::to_string(view.last_erasure)}}});
-  const RecordSelector erasure = {kErasureStarted};
-  const absl::Status saved =
-      events_.Write({.unless = {&erasure, 1}, .from = view.head + 1, .with = &batch}).status();
+std::optional<Snapshot> Snapshots::Find(const StoreView& view, std::string_view stream,
+                                        std::string_view format) const {
+  for (Snapshot& snapshot : FindAll(view, stream)) {
+    if (snapshot.format == format) return std::move(snapshot);
+  }
+  return std::nullopt;
+}
+
+void Snapshots::Save(const StoreView& view, std::string_view stream, const Snapshot& snapshot) {
+  std::vector<Snapshot> others = FindAll(view, stream);
+  std::erase_if(others, [&](const Snapshot& other) { return other.format == snapshot.format; });
+  others.resize(std::min(others.size(), kMaxOtherFormats));
+  absl::Status saved = Write(view, stream, snapshot, others);
+  while (ReasonOf(saved) == ErrorReason::kRecordTooLarge && !others.empty()) {
+    others.pop_back();
+    saved = Write(view, stream, snapshot, others);
+  }
   if (!saved.ok() && !absl::IsAborted(saved)) RecordError(stream, saved);
+}
+
+absl::Status Snapshots::Write(const StoreView& view, std::string_view stream,
+                              const Snapshot& newest, absl::Span<const Snapshot> others) const {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto cache, cache_->Get());
+  Headers headers({{kFormatHeader, newest.format},
+                   {kPositionHeader, std::to_string(newest.version)},
+                   {kTimestampHeader, std::to_string(newest.timestamp_ms)},
+                   {kLastErasureHeader, std::to_string(newest.last_erasure)}});
+  for (const Snapshot& other : others) headers.Add(kOtherHeader, ToBytes(other));
+  WriteBatch batch;
+  batch.Append(cache.topic,
+               {.key = KeyOf(stream), .value = newest.state, .headers = headers.view()});
+  const RecordSelector erasure = {kErasureStarted};
+  return events_.Write({.unless = {&erasure, 1}, .from = view.head + 1, .with = &batch}).status();
 }
 
 void Snapshots::RecordError(std::string_view stream, const absl::Status& error) {

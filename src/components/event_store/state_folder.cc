@@ -1,4 +1,5 @@
-// Loads an aggregate from its snapshot and its later events.
+#include "eventlog/internal/state_folder.h"
+
 #include <optional>
 
 #include "base/error.h"
@@ -6,7 +7,6 @@
 #include "event_store/event_format.h"
 #include "event_store/page_reader.h"
 #include "event_store/validation.h"
-#include "eventlog/internal/typed_events.h"
 
 namespace eventlog::inline v1::event_store_internal {
 namespace {
@@ -20,66 +20,87 @@ absl::Status CheckSnapshotOptions(const StateFolder& folder) {
   return CheckName("snapshot_format", folder.snapshot_format);
 }
 
-// Returns the version of the restored state, or kNoStream if there is no usable snapshot.
-absl::StatusOr<int64_t> Restore(const StateFolder& folder, CommandAttempt* attempt,
-                                std::string_view stream) {
-  if (folder.snapshot_every == 0 || attempt->buffers_reads()) return kNoStream;
+// Returns whether the attempt can continue from a state that ends with this event.
+absl::StatusOr<bool> CanContinue(CommandAttempt* attempt, std::string_view stream,
+                                 const StreamMark& mark) {
   Store* const store = attempt->store();
-  const std::optional<Snapshot> snapshot =
-      store->snapshots().Find(attempt->view(), stream, folder.snapshot_format);
-  if (!snapshot.has_value()) return kNoStream;
-  if (snapshot->version > attempt->view().head) {
+  if (mark.version > attempt->view().head) {
     // Starting over is cheaper than reading the whole stream. Only the first attempt does so,
     // because a slow command that only reads would otherwise never finish.
     EVENTLOG_ASSIGN_OR_RETURN(const StoreView now, store->View());
-    if (snapshot->version > now.head || !attempt->is_first()) return kNoStream;
+    if (mark.version > now.head || !attempt->is_first()) return false;
     return attempt->Restart("the stream has changed");
   }
+  // The timestamp reveals that a repair has replaced the event.
   const RecordSelector selector = SelectorOfStream(stream);
   EventPage last;
-  EVENTLOG_RETURN_IF_ERROR(PageReader(store, {&selector, 1}, &last)
-                               .ReadAt(attempt->view(), {.after = snapshot->version - 1,
-                                                         .before = snapshot->version + 1}));
-  const bool is_valid = !last.empty() &&
-                        absl::ToUnixMillis(last[0].timestamp()) == snapshot->timestamp_ms &&
-                        folder.deserialize(snapshot->state);
-  return is_valid ? snapshot->version : kNoStream;
+  EVENTLOG_RETURN_IF_ERROR(
+      PageReader(store, {&selector, 1}, &last)
+          .ReadAt(attempt->view(), {.after = mark.version - 1, .before = mark.version + 1}));
+  return !last.empty() && absl::ToUnixMillis(last[0].timestamp()) == mark.timestamp_ms;
+}
+
+// Chooses the state to which the later events are applied.
+absl::Status ChooseStart(const StateFolder& folder, CommandAttempt* attempt,
+                         std::string_view stream, StreamMark* mark) {
+  const StoreView& view = attempt->view();
+  if (mark->version != kNoStream) {
+    if (!attempt->buffers_reads() && mark->last_erasure == view.last_erasure) {
+      EVENTLOG_ASSIGN_OR_RETURN(const bool is_valid, CanContinue(attempt, stream, *mark));
+      if (is_valid) return absl::OkStatus();
+    }
+    folder.reset();
+    *mark = {};
+  }
+  if (folder.snapshot_every == 0 || attempt->buffers_reads()) return absl::OkStatus();
+  const std::optional<Snapshot> snapshot =
+      attempt->store()->snapshots().Find(view, stream, folder.snapshot_format);
+  if (!snapshot.has_value()) return absl::OkStatus();
+  const StreamMark saved = {snapshot->version, snapshot->timestamp_ms, view.last_erasure};
+  EVENTLOG_ASSIGN_OR_RETURN(const bool is_valid, CanContinue(attempt, stream, saved));
+  if (is_valid && folder.deserialize(snapshot->state)) *mark = saved;
+  return absl::OkStatus();
+}
+
+void SaveSnapshot(const StateFolder& folder, CommandAttempt* attempt, std::string_view stream,
+                  const StreamMark& mark) {
+  Snapshots& snapshots = attempt->store()->snapshots();
+  std::optional<std::string> bytes = folder.serialize();
+  if (!bytes.has_value()) {
+    return snapshots.RecordError(
+        stream, Invalid("it decodes to another state; its Serde omits a member, or rounds one"));
+  }
+  snapshots.Save(attempt->view(), stream,
+                 {std::string(folder.snapshot_format), mark.version, mark.timestamp_ms,
+                  mark.last_erasure, *std::move(bytes)});
 }
 
 }  // namespace
 
-absl::StatusOr<int64_t> StateFolder::Load(const EventStore& store, Command& command,
-                                          std::string_view stream) const {
+absl::Status StateFolder::Load(const EventStore& store, Command& command, std::string_view stream,
+                               StreamMark* mark) const {
   CommandAttempt* const attempt = command.attempt_;
-  if (store.state_ == nullptr || store.state_->id() != attempt->store()->id()) {
+  if (Store::Of(store) == nullptr || Store::Of(store)->id() != attempt->store()->id()) {
     return internal::MakeError(ErrorReason::kWrongLog,
                                "the command belongs to another event store");
   }
   EVENTLOG_RETURN_IF_ERROR(CheckName("the stream name", stream));
   EVENTLOG_RETURN_IF_ERROR(CheckSnapshotOptions(*this));
-  Snapshot loaded;
-  EVENTLOG_ASSIGN_OR_RETURN(loaded.version, Restore(*this, attempt, stream));
-  int64_t applied = 0;
-  absl::Time timestamp;
+  EVENTLOG_RETURN_IF_ERROR(ChooseStart(*this, attempt, stream, mark));
+  const auto advance = [&](const EventView& event) {
+    EVENTLOG_RETURN_IF_ERROR(apply(event));
+    *mark = {event.position(), absl::ToUnixMillis(event.timestamp()), attempt->view().last_erasure,
+             mark->unsaved_events + 1};
+    return absl::OkStatus();
+  };
   EVENTLOG_RETURN_IF_ERROR(
-      attempt->Read({{.stream = std::string(stream)}}, loaded.version, [&](const EventView& event) {
-        ++applied;
-        loaded.version = event.position();
-        timestamp = event.timestamp();
-        return apply(event);
-      }));
-  if (snapshot_every > 0 && applied >= snapshot_every && store.state_->log().CheckWritable().ok()) {
-    loaded.timestamp_ms = absl::ToUnixMillis(timestamp);
-    Snapshots& snapshots = store.state_->snapshots();
-    if (std::optional<std::string> bytes = serialize()) {
-      loaded.state = *std::move(bytes);
-      snapshots.Save(attempt->view(), stream, snapshot_format, loaded);
-    } else {
-      snapshots.RecordError(
-          stream, Invalid("it decodes to another state; its Serde omits a member, or rounds one"));
-    }
+      attempt->Read({{.stream = std::string(stream)}}, mark->version, advance));
+  if (snapshot_every > 0 && mark->unsaved_events >= snapshot_every &&
+      attempt->store()->log().CheckWritable().ok()) {
+    SaveSnapshot(*this, attempt, stream, *mark);
+    mark->unsaved_events = 0;
   }
-  return loaded.version;
+  return absl::OkStatus();
 }
 
 }  // namespace eventlog::inline v1::event_store_internal

@@ -24,10 +24,18 @@ class Store {
         topic_(std::move(topic)),
         retry_timeout_(retry_timeout) {}
 
+  // Null if the handle is not open.
+  static const std::shared_ptr<Store>& Of(const EventStore& handle) { return handle.state_; }
+
   Log& log() { return log_; }
   Clock* clock() const { return log_.options().clock; }
   const std::string& name() const { return name_; }
   const std::string& id() const { return id_; }
+  // Whether both come from one open log, whose handles share its options. A restored copy has the
+  // same ID.
+  bool IsSameAs(const Store& other) const {
+    return id_ == other.id_ && &log_.options() == &other.log_.options();
+  }
   const ManagedTopic& topic() const { return topic_; }
   absl::Duration retry_timeout() const { return retry_timeout_; }
   Snapshots& snapshots() { return snapshots_; }

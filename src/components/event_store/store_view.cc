@@ -3,31 +3,53 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/error.h"
 #include "event_store/event_format.h"
-#include "eventlog/status_macros.h"
+#include "event_store/validation.h"
+#include "fmt/format.h"
 
 namespace eventlog::inline v1::event_store_internal {
 
-void ErasureNotices::Add(const Erasure& erasure, int64_t position) {
-  (erasure.tag.empty() ? streams[erasure.stream] : tags[erasure.tag]) = position;
+const RestoreGap* StoreView::GapAt(int64_t position) const {
+  const auto gap = std::find_if(gaps.begin(), gaps.end(), [position](const RestoreGap& each) {
+    return each.last_kept < position && position < each.marker;
+  });
+  return gap == gaps.end() ? nullptr : &*gap;
 }
 
-bool ErasureNotices::Include(const EventView& event) const {
-  const auto erases = [&event](const Notices& notices, std::string_view name) {
-    const auto notice = notices.find(name);
-    return notice != notices.end() && notice->second > event.position();
-  };
-  bool includes = erases(streams, event.stream());
-  for (const std::string_view tag : event.tags()) includes = includes || erases(tags, tag);
-  return includes;
+absl::Status StoreView::CheckKept(std::string_view what, int64_t position) const {
+  const RestoreGap* const gap = GapAt(position);
+  if (gap == nullptr) return absl::OkStatus();
+  return internal::WithActualOffset(
+      internal::MakeError(ErrorReason::kLogTruncated,
+                          fmt::format("{} is {}, but a restore has discarded the events after "
+                                      "position {}; rebuild what was derived from them",
+                                      what, position, gap->last_kept)),
+      gap->last_kept);
 }
 
-std::vector<Erasure> ErasureNotices::List() const {
-  std::vector<Erasure> list;
-  list.reserve(streams.size() + tags.size());
-  for (const auto& [stream, notice] : streams) list.push_back({.stream = stream});
-  for (const auto& [tag, notice] : tags) list.push_back({.tag = tag});
-  return list;
+absl::Status StoreView::CheckPosition(std::string_view what, int64_t position) const {
+  EVENTLOG_RETURN_IF_ERROR(CheckAtLeast(what, position, kStartPosition));
+  if (position <= head) return CheckKept(what, position);
+  return internal::WithActualOffset(
+      internal::MakeError(ErrorReason::kBeyondHighWatermark,
+                          fmt::format("{} is {}, but the store ends at position {}; it belongs to "
+                                      "another store, or this one was restored",
+                                      what, position, head)),
+      head);
+}
+
+void StoreView::SkipGaps(ManagedRead* read) const {
+  for (std::size_t i = 0; i < gaps.size(); ++i) {
+    const RestoreGap& gap = gaps[read->backwards ? gaps.size() - 1 - i : i];
+    const int64_t next = read->backwards ? read->end - 1 : read->begin;
+    if (read->begin >= read->end || next <= gap.last_kept || next > gap.marker) continue;
+    if (read->backwards) {
+      read->end = std::max(gap.last_kept + 1, read->begin);
+    } else {
+      read->begin = std::min(gap.marker + 1, read->end);
+    }
+  }
 }
 
 absl::StatusOr<ErasureNotices> ErasuresBetween(const ManagedTopic& topic, const StoreView& earlier,
@@ -35,7 +57,7 @@ absl::StatusOr<ErasureNotices> ErasuresBetween(const ManagedTopic& topic, const 
   const RecordSelector started = {kErasureStarted};
   ErasureNotices found;
   const auto add = [&found](const RecordView& notice) {
-    if (const auto erasure = ErasureIn(notice)) found.Add(*erasure, notice.offset());
+    if (const auto erasure = ErasureIn(notice)) found.Add(*erasure, {notice.offset()});
     return absl::OkStatus();
   };
   EVENTLOG_RETURN_IF_ERROR(
@@ -78,29 +100,28 @@ absl::StatusOr<int64_t> ViewTracker::LastCompleteCommit(int64_t position) const 
 }
 
 absl::Status ViewTracker::Advance(int64_t head, StoreView* view) const {
-  const RecordSelector erasures[] = {{kErasureStarted}, {kErasureFinished}};
+  const RecordSelector own[] = {{kErasureStarted}, {kErasureFinished}, {kRestoredHeader}};
   const int64_t known = std::exchange(view->head, head);
-  std::shared_ptr<ErasureNotices> changed;
+  ErasureNotices added;
   const auto apply = [&](const RecordView& record) {
-    if (changed == nullptr) {
-      changed = std::make_shared<ErasureNotices>();
-      if (view->unfinished != nullptr) *changed = *view->unfinished;
-    }
+    const std::optional<int64_t> position = NumberIn(record.headers(), kPositionHeader);
     if (const std::optional<Erasure> erasure = ErasureIn(record)) {
       view->last_erasure = record.offset();
-      changed->Add(*erasure, record.offset());
-    } else if (const auto finished = NumberIn(record.headers(), kPositionHeader)) {
-      if (*finished == view->last_erasure) {
+      added.Add(*erasure, {record.offset(), DeadlineIn(record)});
+    } else if (record.headers().Last(kRestoredHeader.key).has_value()) {
+      view->gaps.push_back({position.value_or(kStartPosition), record.offset()});
+    } else if (position.has_value()) {
+      if (*position == view->last_erasure) {
         view->tombstones_end = NumberIn(record.headers(), kTombstonesHeader).value_or(INT64_MAX);
       }
-      for (auto* const notices : {&changed->streams, &changed->tags}) {
-        std::erase_if(*notices, [&](const auto& notice) { return notice.second <= *finished; });
-      }
+      view->unfinished.Add(std::exchange(added, {}));
+      view->unfinished.Finish(*position);
     }
-    view->unfinished = changed->streams.empty() && changed->tags.empty() ? nullptr : changed;
     return absl::OkStatus();
   };
-  return ForEachRecord(topic_, {erasures, known + 1, head + 1}, apply);
+  EVENTLOG_RETURN_IF_ERROR(ForEachRecord(topic_, {own, known + 1, head + 1}, apply));
+  view->unfinished.Add(std::move(added));
+  return absl::OkStatus();
 }
 
 }  // namespace eventlog::inline v1::event_store_internal

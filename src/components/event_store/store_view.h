@@ -3,37 +3,40 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <memory>
-#include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "base/mutex.h"
+#include "event_store/erasure_notices.h"
 #include "eventlog/event_store/event.h"
 #include "eventlog/managed_topic.h"
 
 namespace eventlog::inline v1::event_store_internal {
 
-// A set of erasures.
-struct ErasureNotices {
-  using Notices = std::map<std::string, int64_t, std::less<>>;  // the last notice of each name
-  Notices streams;
-  Notices tags;
-
-  void Add(const Erasure& erasure, int64_t position);
-  // Whether one of them includes this event.
-  bool Include(const EventView& event) const;
-  std::vector<Erasure> List() const;
+// The positions that a restore has skipped: those between these two.
+struct RestoreGap {
+  int64_t last_kept = kStartPosition;
+  int64_t marker = 0;
 };
 
 // The store as of one position. What was read through it is valid only if a view from after the
 // read has the same last_erasure, because a later erasure may have removed some of its events.
 struct StoreView {
-  int64_t head = kStartPosition;                          // the last position of a commit
-  int64_t last_erasure = kStartPosition;                  // the position of the last erasure notice
-  std::shared_ptr<const ErasureNotices> unfinished = {};  // null if there are none
+  int64_t head = kStartPosition;          // the last position of a commit
+  int64_t last_erasure = kStartPosition;  // the position of the last erasure notice
+  UnfinishedErasures unfinished = {};
   int64_t tombstones_end = 0;  // the cache topic has the finished erasures below this offset
+  std::vector<RestoreGap> gaps = {};
+
+  // Returns the gap that contains the position, or null.
+  const RestoreGap* GapAt(int64_t position) const;
+  // Fails with OutOfRange (kLogTruncated) if a restore has discarded the position. `what` names it.
+  absl::Status CheckKept(std::string_view what, int64_t position) const;
+  // Like CheckKept. Also InvalidArgument, and OutOfRange (kBeyondHighWatermark).
+  absl::Status CheckPosition(std::string_view what, int64_t position) const;
+  // Moves a read past the gaps that it would begin with, including their markers.
+  void SkipGaps(ManagedRead* read) const;
 };
 
 // Returns the erasures that began between two views. May block on disk reads.

@@ -7,10 +7,14 @@
 #include "event_store/event_format.h"
 #include "event_store/page_reader.h"
 #include "event_store/validation.h"
+#include "eventlog/interruptible.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::event_store_internal {
 namespace {
+
+constexpr absl::Duration kShortestPause = absl::Microseconds(50);
+constexpr absl::Duration kLongestPause = absl::Milliseconds(20);
 
 absl::StatusOr<int64_t> CommittedCheckpoint(Store* store, std::string_view name) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto offsets, store->log().CommittedOffsets(name));
@@ -26,16 +30,16 @@ absl::StatusOr<int64_t> CommittedCheckpoint(Store* store, std::string_view name)
 // eighth of the time so far, which bounds both the added latency and the number of checks.
 absl::Status AwaitCheckpoint(Store* store, std::string_view name, int64_t position,
                              absl::Duration timeout) {
-  constexpr absl::Duration kMinPause = absl::Microseconds(50);
-  constexpr absl::Duration kMaxPause = absl::Milliseconds(20);
   EVENTLOG_RETURN_IF_ERROR(CheckName("the name of the subscription", name));
+  EVENTLOG_ASSIGN_OR_RETURN(const StoreView view, store->View());
+  EVENTLOG_RETURN_IF_ERROR(view.CheckKept("the position to wait for", position));
   Clock* const clock = store->clock();
   for (const absl::Duration start = clock->Monotonic();;) {
     const absl::Duration waited = clock->Monotonic() - start;
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t checkpoint, CommittedCheckpoint(store, name));
     if (checkpoint >= position) return absl::OkStatus();
     EVENTLOG_RETURN_IF_ERROR(store->topic().EndOffset());  // fails if the store was deleted
-    if (waited >= timeout) {
+    if (waited >= timeout || internal::IsInterrupted()) {
       const std::string message = fmt::format(
           "subscription {} has not reached position {} of {}: {}", Quoted(name), position,
           store->name(),
@@ -48,7 +52,7 @@ absl::Status AwaitCheckpoint(Store* store, std::string_view name, int64_t positi
       clock->AdvanceTo(start + timeout);
     } else {
       internal::UncancellableSleep(
-          std::min(std::clamp(waited / 8, kMinPause, kMaxPause), timeout - waited));
+          std::min(std::clamp(waited / 8, kShortestPause, kLongestPause), timeout - waited));
     }
     // Without a background thread, a read-only log sees new commits only through this call.
     if (store->log().options().open_mode == OpenMode::kReadOnly) {
@@ -81,28 +85,63 @@ absl::Status Subscriber::Start() {
     EVENTLOG_RETURN_IF_ERROR(store_->log().RunMaintenance());
   }
   EVENTLOG_ASSIGN_OR_RETURN(const StoreView view, store_->View());
-  EVENTLOG_RETURN_IF_ERROR(CheckPosition("the checkpoint", checkpoint_, view.head));
+  EVENTLOG_RETURN_IF_ERROR(view.CheckPosition("the checkpoint", checkpoint_));
   return options_.name.empty() ? absl::OkStatus() : Commit();
 }
 
-absl::Status Subscriber::Poll(absl::Duration timeout, EventPage* page) {
+// Without the pause, every append would wake every subscription, and make it commit.
+absl::Status Subscriber::Poll(absl::Duration timeout, EventPage* page, int64_t before) {
   const absl::Duration deadline = store_->clock()->Monotonic() + timeout;
+  const absl::Duration pause = std::min(idle_pause_, timeout);
+  if (pause > kShortestPause && !store_->clock()->IsManual()) internal::UncancellableSleep(pause);
+  const absl::Duration start = Clock::System()->Monotonic();
+  const int64_t previous = checkpoint_;
+  EVENTLOG_RETURN_IF_ERROR(ReadNext(deadline, page, before));
+  const bool is_idle = page->empty() && checkpoint_ > previous &&
+                       Clock::System()->Monotonic() - start < kLongestPause;
+  idle_pause_ =
+      is_idle ? std::clamp(2 * idle_pause_, kShortestPause, kLongestPause) : absl::ZeroDuration();
+  UpdateReadiness().IgnoreError();  // the next call reports the cause
+  return absl::OkStatus();
+}
+
+absl::Status Subscriber::ReadNext(absl::Duration deadline, EventPage* page, int64_t before) {
   PageReader reader(store_.get(), selectors_, page, PageReader::Mode::kPoll);
   for (;;) {
     if (is_woken_.exchange(false)) {
+      if (has_ready_fd_) AwaitRecord(checkpoint_ + 1, absl::ZeroDuration()).IgnoreError();
+      UpdateReadiness().IgnoreError();
       return internal::MakeError(ErrorReason::kWokenUp, "the subscription was woken up");
     }
     EVENTLOG_RETURN_IF_ERROR(KeepName());
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t end, store_->topic().EndOffset());
-    EVENTLOG_RETURN_IF_ERROR(CheckPosition("the checkpoint", checkpoint_, end - 1));
     EVENTLOG_RETURN_IF_ERROR(
-        reader.Read({.after = checkpoint_, .limit = options_.max_poll_events}));
+        reader.Read({.after = checkpoint_, .before = before, .limit = options_.max_poll_events}));
     if (std::exchange(checkpoint_, page->checkpoint()) != page->checkpoint())
       return absl::OkStatus();
     const absl::Duration left = deadline - store_->clock()->Monotonic();
     if (left <= absl::ZeroDuration()) return absl::OkStatus();
     EVENTLOG_RETURN_IF_ERROR(AwaitRecord(end, left));
   }
+}
+
+absl::StatusOr<int> Subscriber::ReadyFd() {
+  has_ready_fd_ = true;
+  EVENTLOG_RETURN_IF_ERROR(UpdateReadiness());
+  return consumer_.ReadyFd();
+}
+
+absl::Status Subscriber::UpdateReadiness() {
+  return has_ready_fd_ ? consumer_.Seek(OffsetSpec::At(checkpoint_ + 1)) : absl::OkStatus();
+}
+
+absl::Status Subscriber::Seek(int64_t checkpoint) {
+  EVENTLOG_ASSIGN_OR_RETURN(const StoreView view, store_->View());
+  EVENTLOG_RETURN_IF_ERROR(view.CheckPosition("the checkpoint", checkpoint));
+  checkpoint_ = checkpoint;
+  is_positioned_ = true;
+  is_stale_ = false;
+  return UpdateReadiness();
 }
 
 absl::Status Subscriber::AwaitRecord(int64_t offset, absl::Duration timeout) {
@@ -119,8 +158,8 @@ absl::Status Subscriber::KeepName() {
   if (options_.name.empty()) return absl::OkStatus();
   EVENTLOG_RETURN_IF_ERROR(stopped_);
   if (ReasonOf(consumer_.CheckMembership()) == ErrorReason::kGroupActive) {
-    const absl::Status joined = options_.after.has_value() ? absl::OkStatus() : consumer_.Rejoin();
-    if (options_.after.has_value() || ReasonOf(joined) == ErrorReason::kGroupActive) {
+    const absl::Status joined = is_positioned_ ? absl::OkStatus() : consumer_.Rejoin();
+    if (is_positioned_ || ReasonOf(joined) == ErrorReason::kGroupActive) {
       stopped_ = internal::MakeError(
           ErrorReason::kGroupActive,
           fmt::format("subscription {} has lost its name in a failover; {}", Quoted(options_.name),

@@ -21,8 +21,11 @@ class Subscriber {
       : store_(std::move(store)), options_(std::move(options)) {}
 
   absl::Status Start();
-  absl::Status Poll(absl::Duration timeout, EventPage* page);
+  // Returns only the events before the position `before`.
+  absl::Status Poll(absl::Duration timeout, EventPage* page, int64_t before = INT64_MAX);
   void Wakeup();
+  absl::StatusOr<int> ReadyFd();
+  absl::Status Seek(int64_t checkpoint);
   int64_t checkpoint() const { return checkpoint_; }
   absl::Status Commit();
   absl::Status CommitIn(WriteBatch* batch) const;
@@ -30,6 +33,9 @@ class Subscriber {
   bool is_closed() const { return is_closed_; }
 
  private:
+  absl::Status ReadNext(absl::Duration deadline, EventPage* page, int64_t before);
+  // Makes the descriptor of ReadyFd reflect the checkpoint.
+  absl::Status UpdateReadiness();
   absl::Status AwaitRecord(int64_t offset, absl::Duration timeout);
   // If the subscription has lost its name, rejoins at the committed checkpoint, or fails for good.
   absl::Status KeepName();
@@ -41,6 +47,9 @@ class Subscriber {
   Consumer consumer_;
   int64_t checkpoint_ = kStartPosition;
   int64_t committed_ = kStartPosition;
+  bool is_positioned_ = options_.after.has_value();  // the application has set the checkpoint
+  absl::Duration idle_pause_;  // grows while polls find only events that do not match
+  bool has_ready_fd_ = false;
   bool is_stale_ = false;  // it has rejoined, but has not loaded the committed checkpoint yet
   absl::Status stopped_;
   bool is_closed_ = false;

@@ -51,16 +51,6 @@ absl::Status CheckAtLeast(std::string_view what, int64_t value, int64_t minimum)
   return Invalid(fmt::format("{} is {}; it must be {} or more", what, value, minimum));
 }
 
-absl::Status CheckPosition(std::string_view what, int64_t position, int64_t head) {
-  if (position <= head) return CheckAtLeast(what, position, kStartPosition);
-  return internal::WithActualOffset(
-      internal::MakeError(ErrorReason::kBeyondHighWatermark,
-                          fmt::format("{} is {}, but the store ends at position {}; it belongs to "
-                                      "another store, or this one was restored",
-                                      what, position, head)),
-      head);
-}
-
 absl::Status CheckEvent(const NewEvent& event) {
   EVENTLOG_RETURN_IF_ERROR(CheckName("the type", event.type));
   EVENTLOG_RETURN_IF_ERROR(CheckOptionalName("the stream name", event.stream));

@@ -18,8 +18,6 @@ absl::Status Invalid(std::string_view message);
 absl::Status CheckName(std::string_view what, std::string_view name);
 absl::Status CheckOptionalName(std::string_view what, std::string_view name);
 absl::Status CheckAtLeast(std::string_view what, int64_t value, int64_t minimum);
-// Also fails with OutOfRange (kBeyondHighWatermark).
-absl::Status CheckPosition(std::string_view what, int64_t position, int64_t head);
 absl::Status CheckEvent(const NewEvent& event);
 absl::Status CheckQuery(const EventQuery& query);
 

@@ -10,10 +10,12 @@ find_path(SNAPPY_INCLUDE_DIR snappy.h REQUIRED)
 find_path(ZSTD_INCLUDE_DIR zstd.h REQUIRED)
 
 eventlog_component(kafka
-  PRIVATE eventlog_net eventlog_text $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> ${EVENTLOG_LZ4}
+  PRIVATE eventlog_event_store eventlog_net eventlog_text
+          $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> ${EVENTLOG_LZ4}
           OpenSSL::Crypto ZLIB::ZLIB re2 snappy zstd
   SOURCES
-    console/console.cc console/console_log.cc console/console_server.cc console/group_move.cc
+    console/console.cc console/console_log.cc console/console_server.cc console/event_stores.cc
+    console/group_move.cc
     console/jobs.cc console/overview.cc console/page.cc console/record_search.cc
     console/text_search.cc
     control/baseline.cc control/control_routes.cc control/group_conditions.cc

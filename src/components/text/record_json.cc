@@ -8,17 +8,14 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
-#include "base/bytes.h"
 #include "base/error.h"
 #include "base/text.h"
-#include "base/utf8.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
-#include "text/escape.h"
+#include "text/json_bytes.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
 
@@ -26,73 +23,6 @@ namespace eventlog::inline v1::text {
 namespace {
 
 enum class RecordDialect { kCli, kBroker };
-
-// Returns the position of the first byte at or after `from` that needs escaping in a JSON string or
-// is not ASCII.
-std::size_t FindSpecial(std::string_view text, std::size_t from) {
-  constexpr uint64_t kEach = 0x0101'0101'0101'0101;
-  constexpr uint64_t kHighBits = 0x80 * kEach;
-  // Check eight bytes at a time. In `special`, the high bit of a byte is set if the byte is not
-  // ASCII, or if a subtraction underflows because it is a control character, a quote or a
-  // backslash.
-  for (; text.size() - from >= sizeof(uint64_t); from += sizeof(uint64_t)) {
-    const auto bytes = internal::LoadLe<uint64_t>(text.data() + from);
-    const uint64_t special = bytes | (bytes - ' ' * kEach) | ((bytes ^ '"' * kEach) - kEach) |
-                             ((bytes ^ '\\' * kEach) - kEach);
-    if ((special & kHighBits) != 0) break;
-  }
-  const auto is_special = [](char letter) {
-    const auto byte = static_cast<unsigned char>(letter);  // char may be signed or unsigned
-    return byte < ' ' || byte >= 0x80 || byte == '"' || byte == '\\';
-  };
-  while (from < text.size() && !is_special(text[from])) ++from;
-  return from;
-}
-
-// Returns whether `text` is valid UTF-8 from `from` on, which must be a character boundary.
-bool IsUtf8(std::string_view text, std::size_t from) {
-  std::size_t bytes = 1;
-  for (std::size_t at = from; at < text.size() && bytes > 0; at += bytes) {
-    bytes = internal::Utf8CharBytes(text, at);
-  }
-  return bytes > 0;
-}
-
-// Returns the quoted X in {"base64":"X"}, or nullopt for any other JSON, including an object with
-// additional members or a non-string value.
-std::optional<std::string_view> Base64In(std::string_view text) {
-  if (!text.starts_with('{')) return std::nullopt;
-  const auto members = JsonMembers(text);
-  const bool found = members.size() == 1 && members[0].second.starts_with('"') &&
-                     StringOf(members[0].first) == "base64";
-  return found ? std::optional(members[0].second) : std::nullopt;
-}
-
-void AppendBytes(const BytesView& bytes, std::string* to) {
-  if (bytes.is_null()) {
-    to->append("null");
-    return;
-  }
-  const std::string_view text = bytes.view();
-  const std::size_t plain = FindSpecial(text, 0);
-  if (plain == text.size()) {
-    absl::StrAppend(to, "\"", internal::ToAbsl(text), "\"");
-    return;
-  }
-  if (!IsUtf8(text, plain)) {
-    absl::StrAppend(to, "{\"base64\":\"", absl::Base64Escape(internal::ToAbsl(text)), "\"}");
-    return;
-  }
-  to->push_back('"');
-  to->append(text, 0, plain);
-  for (std::size_t from = plain; from < text.size();) {
-    AppendEscaped(text[from++], to);
-    const std::size_t special = FindSpecial(text, from);
-    to->append(text, from, special - from);
-    from = special;
-  }
-  to->push_back('"');
-}
 
 // Returns whether `text` is a JSON object or array that can be embedded verbatim without being
 // mistaken for base64-encoded bytes.
@@ -117,70 +47,6 @@ std::string DecodeWhitespace(std::string_view object, std::string_view value) {
   const std::size_t end = object.find_first_not_of(kJsonBlanks, at + value.size());
   return absl::StrReplaceAll(internal::ToAbsl(object.substr(begin, end - begin)),
                              {{"\t ", "\n"}, {"\t\t ", "\r"}, {"\t\t\t", "\t"}});
-}
-
-// Returns whether `text` has a form that BytesFromJson accepts.
-bool IsBytes(std::string_view text) {
-  return text == "null" || text.starts_with('"') || Base64In(text).has_value();
-}
-
-// Decodes a string or {"base64":"..."}. Returns nullopt for null.
-absl::StatusOr<std::optional<std::string>> BytesFromJson(const char* what, std::string_view text) {
-  if (text == "null") return std::optional<std::string>();
-  if (text.starts_with('"')) return std::optional(StringOf(text));
-  const auto encoded = Base64In(text);
-  if (!encoded.has_value()) {
-    return absl::InvalidArgumentError(
-        fmt::format("\"{}\" must be a string, null or {{\"base64\":\"...\"}}", what));
-  }
-  std::string bytes;
-  if (!absl::Base64Unescape(StringOf(*encoded), &bytes)) {
-    return absl::InvalidArgumentError(
-        fmt::format("\"{}\" contains invalid base64 in {{\"base64\":\"...\"}}", what));
-  }
-  return std::optional(std::move(bytes));
-}
-
-absl::Status AddHeader(std::string_view key, std::string_view value, Headers* headers) {
-  EVENTLOG_ASSIGN_OR_RETURN(const auto key_bytes, BytesFromJson("headers", key));
-  EVENTLOG_ASSIGN_OR_RETURN(const auto value_bytes, BytesFromJson("headers", value));
-  if (!key_bytes.has_value()) return absl::InvalidArgumentError("a header key must not be null");
-  headers->Add(*key_bytes, value_bytes.has_value() ? BytesView(*value_bytes) : BytesView());
-  return absl::OkStatus();
-}
-
-// Parses the "headers" member. `text` is a JSON object, whose names may repeat, or an array of
-// [key, value] pairs.
-absl::Status ReadHeaders(std::string_view text, Headers* headers) {
-  if (text.starts_with('{')) {
-    for (const auto& [key, value] : JsonMembers(text)) {
-      EVENTLOG_RETURN_IF_ERROR(AddHeader(key, value, headers));
-    }
-    return absl::OkStatus();
-  }
-  if (!text.starts_with('[')) {
-    return absl::InvalidArgumentError(
-        "\"headers\" must be an object or an array of [key, value] pairs");
-  }
-  for (const std::string_view pair : JsonElements(text)) {
-    const auto parts = pair.starts_with('[') ? JsonElements(pair) : std::vector<std::string_view>();
-    if (parts.size() != 2) {
-      return absl::InvalidArgumentError("\"headers\" has an element that is not [key, value]");
-    }
-    EVENTLOG_RETURN_IF_ERROR(AddHeader(parts[0], parts[1], headers));
-  }
-  return absl::OkStatus();
-}
-
-absl::StatusOr<int64_t> IntegerFromJson(const char* what, std::string_view text, int64_t max) {
-  int64_t number = -1;
-  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (parsed.ec == std::errc() && parsed.ptr == text.data() + text.size() && number >= 0 &&
-      number <= max) {
-    return number;
-  }
-  return absl::InvalidArgumentError(
-      fmt::format("\"{}\" must be an integer from 0 to {}", what, max));
 }
 
 // Returns the milliseconds of a JSON number or RFC 3339 string, if it is a time before 1970.
@@ -227,7 +93,7 @@ absl::Status ReadMember(const std::string& name, std::string_view text, RecordDi
   } else if (name == "value") {
     to->record.value = CompactJson(text);
   } else if (name == "headers") {
-    return ReadHeaders(text, &to->record.headers);
+    return HeadersFromJson("headers", text, &to->record.headers);
   } else if (name == "partition") {
     EVENTLOG_ASSIGN_OR_RETURN(
         const int64_t partition,
@@ -334,17 +200,9 @@ void AppendJson(const RecordFields& record, std::string* to, JsonValue value) {
   } else {
     AppendBytes(record.value, to);
   }
-  to->append(",\"headers\":[");
-  const char* before = "[";
-  for (const Header& header : record.headers) {
-    to->append(before);
-    AppendBytes(BytesView(header.key), to);
-    to->push_back(',');
-    AppendBytes(header.value, to);
-    to->push_back(']');
-    before = ",[";
-  }
-  to->append("]}");
+  to->append(",\"headers\":");
+  AppendHeaders(record.headers, to);
+  to->push_back('}');
 }
 
 ProducerRecord JsonRecord::ToProducerRecord() const {

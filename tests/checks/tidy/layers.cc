@@ -72,7 +72,7 @@ constexpr Layer kLayers[] = {
     {"cli/mirror", 19, "base cli"},
     {"cli", 18,
      "base io format backup group inspect catalog multiprocess net text pipeline kafka/console "
-     "kafka/topics"},
+     "kafka/topics event_store"},
 };
 
 constexpr std::string_view kCoreDependencies[] = {"absl",  "fmt",        "xxhash.h",

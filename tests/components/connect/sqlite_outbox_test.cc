@@ -12,6 +12,7 @@
 
 #include "eventlog/eventlog.h"
 #include "eventlog/sqlite_inbox.h"
+#include "eventlog/sqlite_view.h"
 #include "support/catch.h"
 #include "support/temp_dir.h"
 #include "support/worlds.h"
@@ -448,6 +449,20 @@ TEST_CASE("the SQLite inbox applies each record once, despite errors and a secon
   }
   CHECK(absl::IsAborted(stale->Put({{.value = "a"}}, {{"orders", 0, 1}})));
   CHECK(world.host.Get("SELECT group_concat(item) FROM invoices") == "a,busy,d");
+}
+
+TEST_CASE("an SQLite view stores its checkpoint only with its transaction") {
+  sqlite3* connection = nullptr;
+  REQUIRE(sqlite3_open(":memory:", &connection) == SQLITE_OK);
+  const std::shared_ptr<ViewDatabase> view = SqliteView(connection);
+  CHECK(view->Begin("sales").value_or(0) == -1);
+  CHECK(view->Commit("sales", 5'000'000'000).ok());
+  CHECK(view->Begin("other").value_or(0) == -1);
+  view->Rollback();
+  CHECK(absl::IsAborted(view->Commit("sales", 7)));
+  CHECK(view->Begin("sales").value_or(0) == 5'000'000'000);
+  view->Rollback();
+  sqlite3_close(connection);
 }
 
 }  // namespace

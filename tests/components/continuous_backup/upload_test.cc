@@ -246,6 +246,27 @@ TEST_CASE_METHOD(ShippedLog, "erased events are in no later point, and expire fr
   CHECK_FALSE(StoreContains("SECRET"));
 }
 
+TEST_CASE_METHOD(ShippedLog, "a restored event store skips the positions that it has lost",
+                 "[backup]") {
+  const EventStore events = Must(EventStore::Open(log, "events"));
+  Must(events.Append({{.type = "Kept"}}));
+  const absl::Time before = Ship();
+  const int64_t lost = Must(events.Append({{.type = "Lost"}})).position;
+  LogOptions other = {.directory = "restored", .background_thread = false, .file_system = &disk};
+  const bool is_one_topic = GENERATE(true, false);
+  if (is_one_topic) Must(Must(Log::Open(other)).Close());
+  Must(RestoreFromStore({.store = store,
+                         .directory = other.directory,
+                         .at = before,
+                         .file_system = &disk,
+                         .topic = is_one_topic ? "events" : ""}));
+  Log restored = Must(Log::Open(other));
+  const EventStore copy = Must(EventStore::Open(restored, "events"));
+  CHECK(Must(copy.Append({{.type = "New"}})).position > int64_t{1} << 30);
+  CHECK(ReasonOf(copy.Subscribe({.after = lost}).status()) == ErrorReason::kLogTruncated);
+  CHECK(Must(copy.ListNames({NameQuery::Kind::kType})).size() == 2);
+}
+
 TEST_CASE_METHOD(ShippedLog, "an erasure does not upload unchanged small segments again",
                  "[backup][not-tiny]") {
   const EventStore events = Must(EventStore::Open(log, "events"));

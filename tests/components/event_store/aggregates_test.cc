@@ -87,6 +87,7 @@ TEST_CASE("a load starts from a snapshot of the same format and the same store")
   CHECK(load("1") == "abc/1");
   CHECK(load("2") == "abc/3");
   CHECK(load("2") == "abc/0");
+  CHECK(load("1") == "abc/1");  // each format keeps its snapshot
   Must(open.log.DeleteTopic("events"));
   open.store = Must(EventStore::Open(open.log, "events"));
   for (const char* text : {"x", "y", "z"}) open.Add("a", text);
@@ -98,12 +99,118 @@ TEST_CASE("a command never sees a snapshot that is newer than its other reads") 
   const Aggregates<Notebook> notebooks(open.store, {1, "1"});
   Must(open.store.Execute("", [&](Command& command) {
     EVENTLOG_ASSIGN_OR_RETURN(const Notebook a, notebooks.Load(command, "a"));
-    Must(open.Other().Append({{"a", "Note", "x"}, {"b", "Note", "x"}}));
-    Must(Aggregates<Notebook>(open.Other(), {1, "1"}).Load("b"));
+    Must(Concurrently([&] { return open.store.Append({{"a", "Note", "x"}, {"b", "Note", "x"}}); }));
+    Must(Concurrently([&] { return notebooks.Load("b"); }));
     EVENTLOG_ASSIGN_OR_RETURN(const Notebook b, notebooks.Load(command, "b"));
     CHECK(a.text == b.text);
     return absl::OkStatus();
   }));
+}
+
+// Its implicit copy constructor does not compile.
+struct Drawer {
+  using Event = Notebook::Event;
+  static inline int applied = 0;
+  std::vector<std::unique_ptr<std::string>> notes;
+  void Apply(const Note& note) {
+    notes.push_back(std::make_unique<std::string>(note.text));
+    ++applied;
+  }
+};
+
+TEST_CASE("a command applies only the events since the cached state", "[not-leader]") {
+  const OpenStore open;
+  const Aggregates<Drawer> drawers(open.store, {.cached_states = 2});
+  const auto add = [&](const std::string& stream) {
+    Drawer::applied = 0;
+    std::size_t size = 0;
+    Must(drawers.Execute(stream, "", [&](const Drawer& drawer) {
+      size = drawer.notes.size();
+      return std::vector<Drawer::Event>{Note{"x"}};
+    }));
+    return std::to_string(size) + "/" + std::to_string(Drawer::applied);
+  };
+  for (const char* stream : {"a", "a", "a", "b", "c"}) open.Add(stream, "old", {stream, "old"});
+  CHECK(add("a") == "3/3");
+  open.Add("a", "");
+  CHECK(add("a") == "5/2");
+  CHECK(Must(drawers.Load("a")).notes.size() == 6);
+  SECTION("a state that is held does not change") {
+    const auto held = Must(drawers.Get("a"));
+    add("a");
+    CHECK(add("a") == "7/1");
+    CHECK(held->notes.size() == 6);
+  }
+  SECTION("the least recently used state is dropped") {
+    add("b"), add("c");
+    CHECK(add("b") == "2/1");
+    CHECK(add("a") == "6/6");
+  }
+  SECTION("an erasure invalidates it") {
+    Must(open.Other().Hide({{.tag = "old"}}, absl::Hours(1)));
+    CHECK(add("a") == "3/3");
+    Must(open.Other().FinishErasures());
+    CHECK(add("a") == "4/1");
+  }
+}
+
+TEST_CASE("a command checks an expected version, and passes on the IDs of its cause") {
+  const OpenStore open;
+  const Aggregates<Notebook> notebooks(open.store);
+  const auto write = [](const Notebook&) { return std::vector<Notebook::Event>{Note{"x"}}; };
+  const CommandOptions first = {Headers({{kCorrelationId, "request"}}), kNoStream};
+  Must(notebooks.Execute("a", "id", write, first));
+  CHECK(Must(notebooks.Execute("a", "id", write, first)).is_duplicate);
+  CHECK(ActualOffset(notebooks.Execute("a", "", write, first).status()) == 0);
+  EventPage page;
+  Must(open.store.Read({}, {}, &page));
+  CHECK(page[0].command_id() == "id");
+  Must(notebooks.Execute("a", "", write, {CausedBy(page[0]), 0}));
+  Must(open.store.Read({}, {.after = 0}, &page));
+  CHECK(page[0].correlation_id() == "request");
+  CHECK(page[0].causation_id() == "0");
+}
+
+TEST_CASE("an aggregate is loaded as of a position or a time, and may skip unknown types") {
+  const OpenStore open;
+  for (const int second : {1, 2, 3}) {
+    const absl::Time time = absl::FromUnixSeconds(second);
+    Must(open.store.Append(
+        {{.stream = "a", .type = "Note", .data = std::to_string(second), .timestamp = time},
+         {.stream = "a", .type = "Unknown", .timestamp = time}}));
+  }
+  const Aggregates<Notebook> notebooks(open.store, {.skip_unknown_types = true});
+  CHECK(Must(notebooks.LoadAt("a", kStartPosition)).text.empty());
+  CHECK(Must(notebooks.LoadAt("a", 2)).text == "12");
+  CHECK(Must(notebooks.LoadAt("a", absl::FromUnixMillis(1999))).text == "1");
+  CHECK(Must(notebooks.LoadAt("a", absl::InfiniteFuture())).text == "123");
+  Must(open.store.Append({{.stream = "a", .type = "Note", .schema_version = 2}}));
+  CHECK(absl::IsInvalidArgument(notebooks.Load("a").status()));
+}
+
+struct Renamed {
+  static constexpr std::string_view kType = "Renamed";
+  std::string first, last;
+  using Serde = MembersSerde<&Renamed::first>;
+  bool operator==(const Renamed&) const = default;
+};
+struct Person {
+  using Event = std::variant<Renamed>;
+  void Apply(const Renamed& /*event*/) {}
+};
+
+TEST_CASE("verify_events rejects an event that would lose a member") {
+  const OpenStore open;
+  const Aggregates<Person> people(open.store, {.verify_events = true});
+  const auto rename = [&](const std::string& last) {
+    const auto decide = [&](const Person&) {
+      return std::vector<Person::Event>{Renamed{"a", last}};
+    };
+    return people.Execute("p", "", decide).status();
+  };
+  Must(rename(""));
+  CHECK_THAT(rename("b").ToString(), Catch::Contains("omits a member"));
+  CHECK(ReadAll(open.store).size() == 1);
 }
 
 struct Incomplete {

@@ -102,7 +102,32 @@ TEST_CASE("a command is retried exactly if what it has read changes", "[not-lead
   CHECK(attempts_with(both, [&] { open.Add("y", "", {"x"}), open.Add("x", "", {"y"}); }) == 1);
   CHECK(attempts_with({{.stream = "a", .types = {"Other"}}}, [&] { open.Add("a", ""); }) == 1);
   CHECK(attempts_with({}, [&] { open.Add("b", ""); }) == 2);
-  CHECK(attempts_with(both, [&] { Must(open.Other().Erase({.stream = "a"})); }) == 2);
+  CHECK(attempts_with(both, [&] { open.Erase({.stream = "a"}); }) == 2);
+}
+
+TEST_CASE("a command that reads the last event is retried if another one follows") {
+  const OpenStore open;
+  for (const char* number : {"1", "2"}) open.Add("invoices", number);
+  Texts seen;
+  Must(open.store.Execute("", [&](Command& command) {
+    CHECK_FALSE(Must(command.Last({{.stream = "none"}})).has_value());
+    seen.emplace_back(Must(command.Last({{.stream = "invoices"}}))->data());
+    if (seen.size() == 1) open.Add("invoices", "3");
+    command.Append({.type = "Done"});
+    return absl::OkStatus();
+  }));
+  CHECK(seen == Texts{"2", "3"});
+}
+
+TEST_CASE("a handler cannot use its store through another handle, or from a nested command") {
+  OpenStore open;
+  const EventStore again = open.Other();
+  const EventStore nested = Must(EventStore::Open(open.log, "nested"));
+  const auto read = [&](Command&) { return again.Version("a").status(); };
+  CHECK(ReasonOf(open.store.Execute("", read).status()) == ErrorReason::kInCallback);
+  const auto nest = [&](Command&) { return nested.Execute("", read).status(); };
+  CHECK(ReasonOf(open.store.Execute("", nest).status()) == ErrorReason::kInCallback);
+  Must(nested.Execute("", read));
 }
 
 TEST_CASE("a command that always conflicts ends after retry_timeout") {

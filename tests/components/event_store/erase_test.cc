@@ -139,7 +139,7 @@ struct InterruptedNotebook {
 
 TEST_CASE("a load that overlaps an erasure saves no snapshot", "[not-leader]") {
   StoreWithSecrets secrets;
-  InterruptedNotebook::hook = [&] { Must(secrets.open.Other().Erase({.tag = "ann"})); };
+  InterruptedNotebook::hook = [&] { secrets.open.Erase({.tag = "ann"}); };
   Must(Aggregates<InterruptedNotebook>(secrets.open.store, {1, "2"}).Load("mixed"));
   CHECK(FilesWithSecret(secrets.disk) == Texts());
 }

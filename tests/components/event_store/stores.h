@@ -1,6 +1,7 @@
 // Helpers for the tests of the event store.
 #pragma once
 
+#include <future>
 #include <string>
 #include <utility>
 #include <vector>
@@ -49,6 +50,12 @@ inline Texts PollOnce(EventSubscription* subscription) {
   return DataOf(page);
 }
 
+// Runs `call` on another thread, which a handler needs to simulate a concurrent caller.
+template <typename Call>
+auto Concurrently(Call call) {
+  return std::async(std::launch::async, call).get();
+}
+
 // A log with the event store "events".
 struct OpenStore {
   explicit OpenStore(LogOptions log_options = {.memory = true},
@@ -56,14 +63,18 @@ struct OpenStore {
       : log(Must(Log::Open(std::move(log_options)))),
         store(Must(EventStore::Open(log, "events", options))) {}
 
-  // Returns a handle that a handler of `store` can use, to simulate a concurrent caller.
+  // Opens the store again.
   EventStore Other() const {
     Log handle = log.NewHandle();
     return Must(EventStore::Open(handle, "events"));
   }
   int64_t Add(const std::string& stream, const std::string& data, const Texts& tags = {},
               const std::string& command_id = "") const {
-    return Must(Other().Append({{stream, "Note", data, tags}}, {command_id})).position;
+    const auto append = [&] { return store.Append({{stream, "Note", data, tags}}, {command_id}); };
+    return Must(Concurrently(append)).position;
+  }
+  void Erase(const Erasure& erasure) const {
+    Must(Concurrently([&] { return store.Erase(erasure); }));
   }
 
   Log log;

@@ -222,6 +222,18 @@ void AddProtobufSeeds(Corpus* schemas) {
   (*schemas)["seed-cut-descriptor"] = descriptor.substr(0, 20);
 }
 
+void AddEventSeeds(Corpus* lines) {
+  (*lines)["seed-event"] =
+      R"({"position":1,"time":7,"stream":"s","type":"T","tags":[{"base64":"/w=="}],"data":{"a":1},)"
+      R"("metadata":[["k",null]],"command_id":"c","commit":2,"schema_version":3})";
+  (*lines)["seed-command"] = R"({"command":"c","result":1,"time":"2026-11-21T16:08:00.000Z"})";
+  (*lines)["seed-erasure"] = R"({"erased_tag":"t"})";
+  (*lines)["seed-restore"] = R"({"position":9,"restored_after":-1})";
+  (*lines)["seed-first"] = R"({"export":1,"restored":true})";
+  (*lines)["seed-last"] = R"({"head":-1})";
+  (*lines)["seed-unknown"] = R"({"typo":1})";
+}
+
 void AddLineSeeds(Corpus* files) {
   const std::string topic = R"({"topic":"a","partitions":2,"configs":{"retention.ms":1000000}})";
   const std::string record =
@@ -249,6 +261,7 @@ void AddKafkaSeeds(std::map<std::string, Corpus>* corpora) {
   AddJsonSchemaSeeds(&(*corpora)["json_schema"]);
   AddProtobufSeeds(&(*corpora)["protobuf_schema"]);
   AddLineSeeds(&(*corpora)["record_lines"]);
+  AddEventSeeds(&(*corpora)["event_line"]);
 
   Corpus& sessions = (*corpora)["kafka_session"];
   sessions["seed-nothing"] = "";

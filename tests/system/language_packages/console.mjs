@@ -342,6 +342,51 @@ try {
     }
   });
 
+  await test('an event store can be searched, listed and erased, and its HTML stays text', async () => {
+    const html = String(hostile[1]);
+    const events = Array.from({ length: 60 }, (_, i) => ({ stream: `order-${i}`, type: 'Placed', tags: [`customer:${i % 2}`], data: { i } }));
+    const marked = { stream: html, type: html, tags: [html], data: html + 'x'.repeat(2000) + 'the end', metadata: { [html]: html }, command_id: html };
+    run(['events', 'import', 'sourced', 'orders'], [...events, marked].map((event) => JSON.stringify(event)).join('\n'));
+    run(['group', 'reset', 'sourced', 'sales', '--topic', 'orders', '--to', '50']);
+    const second = spawn(tool, ['serve', 'sourced', '--console', '--listen', '127.0.0.1:0'], { cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });
+    const other = new Page(chromium, `http://${String((await once(second.stdout, 'data'))[0]).trim()}/`);
+    const hasNoImage = async () => assert.equal(await other.run(() => document.querySelectorAll('img').length), 0);
+    try {
+      await other.start();
+      await other.open('#/');
+      await other.click('nav a[href="#/store/orders"]');
+      await other.until(has, '.store tbody', html);
+      if (pictures) await other.takePicture(join(pictures, 'store.png'));
+      await other.click('.store .details');
+      await other.until(has, 'dialog[open]', 'the end');
+      await hasNoImage();
+      await other.click('dialog[open] .buttons button');
+      await other.click('.store .next');
+      await other.until(has, '.store tbody', '{"i":0}');
+      for (const tab of ['streams', 'types', 'tags']) {
+        await other.open('#/store/orders?tab=' + tab);
+        await other.until(has, '.store thead', tab.slice(0, -1) + 'events');
+        await other.until(has, '.store tbody', html);
+        await hasNoImage();
+      }
+      await other.click('.store tbody a');
+      await other.click('.store .erase');
+      await other.until(has, 'dialog[open]', 'with the tag ' + html);
+      await other.click('dialog[open] .go');
+      await other.until(has, '.store', 'none');
+      await other.open('#/store/orders?tab=erasures');
+      await other.until(has, '.store tbody', 'finished');
+      await hasNoImage();
+      await other.open('#/store/orders?tab=projections');
+      await other.until(has, '.store tbody', 'sales4914 behind');
+      assert.deepEqual(other.problems, []);
+    } finally {
+      await other.close();
+      second.kill();
+      await once(second, 'exit');
+    }
+  });
+
   await test('the console fits a phone screen', async () => {
     await page.resize(390, 800);
     for (const hash of ['#/', '#/topic/orders', '#/group/shipping']) {

@@ -23,7 +23,7 @@ foreach(python IN LISTS EVENTLOG_PYTHON)
   foreach(file IN LISTS files)
     # The slowest files run with the further Pythons only in `./dev test -C torture`.
     set(configurations "")
-    if(file MATCHES "^test_(django|examples|kills|pages)" AND NOT python STREQUAL first)
+    if(file MATCHES "^test_(django|eventsourcing|examples|kills|pages)" AND NOT python STREQUAL first)
       set(configurations CONFIGURATIONS torture)
     endif()
     add_test(NAME "python ${version}: ${file}" ${configurations}
@@ -36,7 +36,7 @@ endforeach()
 
 # Independent of the Python version, and of how the module was built.
 if(EVENTLOG_PYTHON AND NOT EVENTLOG_SANITIZE)
-  foreach(file source_package.py outbox_faults.py with_cli.py)
+  foreach(file source_package.py event_store_faults.py outbox_faults.py with_cli.py)
     add_test(NAME "python: ${file}" COMMAND ${first} -m pytest -q ${file}
       WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties("python: ${file}" PROPERTIES

@@ -23,6 +23,8 @@ import pytest
 
 from processes import LONG, ROOT, Process, Processes, eventually
 
+PACKAGE = ROOT / "packages/python-library"
+
 
 def to_pattern(lines: list[str]) -> re.Pattern[str]:
     text = re.escape("\n".join(lines))
@@ -84,9 +86,20 @@ def read(name: str) -> str:
     return (ROOT / name).read_text("utf-8")
 
 
-@pytest.mark.parametrize(("name", "commands"), [("tutorial", 11), ("jobs", 10), ("outbox", 3)])
+@pytest.mark.parametrize(("name", "commands"), [("tutorial", 11), ("jobs", 10), ("outbox", 3), ("event-store", 3)])
 def test_a_page_works_as_printed(tmp_path: Path, processes: Processes, name: str, commands: int) -> None:
     assert Terminal(processes, tmp_path).follow(read(f"docs/python/{name}.md")) == commands
+
+
+def test_the_event_store_examples_pass_strict_type_checks(tmp_path: Path, processes: Processes) -> None:
+    pytest.importorskip("mypy")
+    for block in re.findall(r"^```python\n(.*?)^```", read("docs/python/event-store.md"), re.DOTALL | re.MULTILINE):
+        (tmp_path / block.split()[1]).write_text(block, "utf-8")
+    # The drivers that the package imports for its own use would take most of the time.
+    config = f"[mypy]\nstrict = True\nno_site_packages = True\nfollow_imports = silent\nmypy_path = {PACKAGE}\n"
+    (tmp_path / "mypy.ini").write_text(config, "utf-8")
+    code, output = processes.run(sys.executable, "-m", "mypy", "bank.py", "school.py", cwd=tmp_path).finish()
+    assert code == 0, output
 
 
 def test_documented_web_services_work_with_several_workers(tmp_path: Path, processes: Processes) -> None:

@@ -12,7 +12,6 @@ from typing import Any, Literal, Self
 
 from eventlog import _core
 from eventlog._api.queue import Queue, state_of, timeout_of
-from eventlog._api.write import Write
 from eventlog._base.arguments import (
     Durability,
     Place,
@@ -22,6 +21,7 @@ from eventlog._base.arguments import (
     check_topics,
     to_path,
     to_place,
+    to_topic_options,
 )
 from eventlog._base.errors import Error
 from eventlog._base.event_loop import shared_loop
@@ -30,9 +30,12 @@ from eventlog._connect.database import Database, open_database
 from eventlog._connect.inbox import Inbox
 from eventlog._connect.outbox import Outbox
 from eventlog._core import Record
+from eventlog._events.store import EventStore
+from eventlog._events.store_state import StoreState
 from eventlog._jobs.outcomes import Outcomes
 from eventlog._jobs.queue_state import QueueState
 from eventlog._jobs.registry import Registry
+from eventlog._jobs.write import Write
 from eventlog._topics.consumer import Consumer
 from eventlog._topics.log_state import LogState
 from eventlog._topics.retention import keep_jobs, warn_if_jobs_expire
@@ -251,6 +254,18 @@ class Log:
         self._state.sessions.current()  # raises if the log cannot be used in this process
         return Write(self._state)
 
+    def event_store(
+        self, name: str, *, retry_timeout: Duration = 30, configs: Mapping[str, str | int] | None = None
+    ) -> EventStore:
+        """Opens an event store, creating its topics `<name>` and `<name>.snapshots` if necessary.
+
+        retry_timeout: how long a command is retried while it conflicts with others. configs: as for `topic`. It blocks
+        while it finishes overdue erasures. If `name` is an ordinary topic, it raises `Error` ("CONFIG_MISMATCH").
+        """
+        _, pairs = to_topic_options(None, None, None, None, configs)
+        seconds = to_seconds(retry_timeout, "retry_timeout")
+        return EventStore(StoreState(self._state, check_name(name, "event store"), pairs, seconds))
+
     def outbox(self, database: Database, *, name: str | None = None, table: str = "eventlog_outbox") -> Outbox:
         """Opens the transactional outbox in an SQLite or PostgreSQL database, and starts its relay on a thread.
 
@@ -426,3 +441,7 @@ def memory(*, now: datetime | None = None) -> Log:
     """Opens an in-memory log, for tests. With `now` its clock is frozen until `Log.advance` advances it."""
     millis = None if now is None else to_millis(now)
     return Log(LogState(Sessions(Session(lambda events: _core.Log.memory(events, millis)), None), object()))
+
+
+def state_of_log(log: Log) -> LogState:
+    return log._state  # noqa: SLF001

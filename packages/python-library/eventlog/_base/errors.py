@@ -25,7 +25,7 @@ class Error(Exception):
 
     reason: Reason
     offset: int | None
-    """A valid offset to use instead, or the key's actual version."""
+    """A valid offset to use instead, or the actual version of the key or stream."""
 
     def __init__(self, message: str, reason: Reason = "UNKNOWN", offset: int | None = None) -> None:
         super().__init__(message)
@@ -34,7 +34,7 @@ class Error(Exception):
 
 
 class Conflict(Error):
-    """Another writer has changed the key: read it again and retry."""
+    """Another writer has changed the key or the stream: read it again and retry."""
 
 
 class Closed(Error):
@@ -64,6 +64,9 @@ _NAMES = {
     "OpenMode::kReadOnly": 'mode="read"',
     "Log::Reopen": "Log.reopen",
     "Log::Close": "Log.close",
+    "Command::Read, Command::Append or Aggregates::Load(command, stream)": "tx.read, tx.append or tx.load",
+    "Erase or FinishErasures": "erase or finish_erasures",
+    ", and that it calls Commit": "",
     "call eventlog::AddKafkaCodecs() first": "this package reads LZ4 only",
     "max_record_bytes": "the limit for a record",
     "the owner's max_write_bytes": "the limit for a write",
@@ -87,7 +90,7 @@ def from_library(name: str, message: str, offset: int | None) -> Exception:
         return PermissionError(message)
     if name == "FORKED":
         return forked()
-    if name == "CONFIG_MISMATCH":
+    if name == "CONFIG_MISMATCH" and "event store" not in message:
         message = f"the topic exists with different options; use Log.alter_topic to change them: {message}"
     kind = {"CONFLICT": Conflict, "CLOSED": Closed}.get(name, Error)
     return kind(message, cast(Reason, name) if name in get_args(Reason) else "UNKNOWN", offset)

@@ -1,4 +1,4 @@
-"""The base class of the outbox and the inbox."""
+"""The base classes of the outbox, the inbox and projections."""
 
 import time
 from collections.abc import Callable
@@ -16,7 +16,7 @@ from eventlog._topics.log_state import LogState
 _POLL_SECONDS = 0.005
 
 
-class Connector:
+class Background:
     """Its thread keeps the log open until one of the two is closed. A forked child starts its own on first use."""
 
     def __init__(self, log: LogState, name: str, new_transfer: Callable[[], Transfer]) -> None:
@@ -36,10 +36,6 @@ class Connector:
         """Why this process is retrying. None while it works, or while another process does."""
         runner = self._runners.peek()
         return None if runner is None else runner.error
-
-    def redrive(self) -> int:
-        """Retries the records in the topic `<name>.dead-letters`, and returns how many have left that topic."""
-        return _core.redrive(self._log.native, self._name, "", True)
 
     def close(self) -> None:
         """Ends the thread after its current batch. Another process then takes over."""
@@ -66,3 +62,9 @@ class Connector:
                 raise TimeoutError(f"{self._name} has not caught up") from self.error
             time.sleep(_POLL_SECONDS)
             self._runner()
+
+
+class Connector(Background):
+    def redrive(self) -> int:
+        """Retries the records in the topic `<name>.dead-letters`, and returns how many have left that topic."""
+        return _core.redrive(self._log.native, self._name, "", True)

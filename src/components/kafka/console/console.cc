@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "eventlog/clock.h"
 #include "fmt/format.h"
+#include "kafka/console/event_stores.h"
 #include "kafka/console/group_move.h"
 #include "kafka/console/jobs.h"
 #include "kafka/console/overview.h"
@@ -98,6 +99,10 @@ std::vector<net::HttpRoute> Console::Routes() {
       without_body("/console/dead", ListDeadJobs),
       without_body("/console/retry", RetryDeadJobs),
       without_body("/console/discard", DiscardDeadJobs),
+      without_body("/console/store", DescribeStore),
+      without_body("/console/names", ListStoreNames),
+      without_body("/console/events", ReadStoreEvents),
+      without_body("/console/erase", EraseStoreEvents),
       {"POST", "/console/records", blocking([this](const Request& request, Reply reply) {
          FindRecords(request, std::move(reply));
        }),

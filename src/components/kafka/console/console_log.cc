@@ -26,7 +26,7 @@ absl::StatusOr<std::vector<ConsoleLog::Topic>> ConsoleLog::Topics() {
   for (const std::string& name : engine_->topics().Names()) {
     const auto state = engine_->topics().Find(name);
     if (!state.ok()) continue;  // the topic was deleted concurrently
-    Topic topic = {name, (*state)->id()};
+    Topic topic = {.name = name, .id = (*state)->id(), .is_event_store = (*state)->is_managed()};
     for (const auto& partition : (*state)->partitions()) {
       topic.partitions.push_back({partition->log_start_offset(), partition->last_stable_offset()});
     }

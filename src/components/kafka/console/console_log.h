@@ -30,6 +30,7 @@ class ConsoleLog {
     std::string name = {};
     int32_t id = 0;  // changes if the topic is deleted and recreated
     std::vector<Partition> partitions = {};
+    bool is_event_store = false;
   };
   struct Group {
     GroupDescription description = {};

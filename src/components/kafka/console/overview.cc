@@ -157,6 +157,7 @@ net::HttpResponse DescribeLog(ConsoleLog* log, const net::HttpRequest::Fields& p
                  {"topics", ListTopics(log, *topics, wanted["find"])},
                  {"groups", ListGroups(*groups, wanted["find"])}};
   for (const ConsoleLog::Topic& topic : *topics) {
+    if (topic.is_event_store) answer["stores"].push_back(topic.name);
     if (topic.name != wanted["topic"]) continue;
     answer["topic"] = WithGaps(DescribeTopic(topic, *groups), log->MayHaveGaps(topic.name));
   }

@@ -2,7 +2,7 @@
 # is limited to 64 KiB.
 set(page ${CMAKE_CURRENT_LIST_DIR}/page)
 file(READ ${page}/console.html html)
-foreach(part console.css text.js log.js partitions.js records.js jobs.js group.js console.js)
+foreach(part console.css text.js log.js partitions.js records.js jobs.js group.js store.js console.js)
   file(READ ${page}/${part} text)
   string(REPLACE "/* ${part} */" "${text}" html "${html}")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page}/${part})

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/time/clock.h"
+#include "eventlog/projection.h"
 #include "fmt/format.h"
 #include "system/modes/workload.h"
 
@@ -92,19 +93,62 @@ class EventSourcing final : public Workload {
   WriteBatch batch_;
 };
 
+// Every process starts a projection that copies the events to a topic.
+class Projecting final : public Workload {
+ public:
+  using Workload::Workload;
+
+  absl::Status Open() override {
+    EVENTLOG_ASSIGN_OR_RETURN(store_, OpenStore(member_, "projected"));
+    return OpenTopic("projected.view", &output_);
+  }
+  absl::Status Change() override {
+    if (log_.CheckWritable().ok() && WantsInput()) {
+      const Item item = writer_.Next();
+      EVENTLOG_RETURN_IF_ERROR(writer_.Finish(
+          store_.Append({{.stream = item.key(), .type = "item", .data = item.value()}}).status()));
+    }
+    if (!projection_.has_value()) {
+      EVENTLOG_RETURN_IF_ERROR(YieldToGuests());
+      const auto apply = [output = output_](const EventView& event, WriteBatch& batch) {
+        batch.Append(output, {.key = event.stream(), .value = event.data()});
+        return absl::OkStatus();
+      };
+      EVENTLOG_ASSIGN_OR_RETURN(projection_,
+                                Projection::Start(store_, {.name = "projected",
+                                                           .apply = apply,
+                                                           .retry_backoff = absl::Milliseconds(5),
+                                                           .max_poll_events = 16,
+                                                           .standby = rng_.Chance(2)}));
+    }
+    const ProjectionDescription description = projection_->Describe();
+    if (description.state == ProjectionDescription::State::kStopped) projection_.reset();
+    return description.error;
+  }
+  absl::StatusOr<int64_t> Check() override { return reader_.Read(log_, /*is_immediate=*/false); }
+
+ private:
+  EventStore store_;
+  Topic output_;
+  SeriesWriter writer_{&facts_.series[0]};
+  SeriesReader reader_{&facts_.series[0], "projected.view"};
+  std::optional<Projection> projection_;
+};
+
 // The items of the first series are acknowledged when they are erased. Those of the second series
 // are committed together with them, and must remain.
+template <bool kIsScheduled>
 class Erasing final : public Workload {
  public:
   using Workload::Workload;
 
   absl::Status Open() override {
-    EVENTLOG_ASSIGN_OR_RETURN(store_, OpenStore(member_, "erasable"));
+    EVENTLOG_ASSIGN_OR_RETURN(store_, OpenStore(member_, kIsScheduled ? "hidable" : "erasable"));
     return absl::OkStatus();
   }
   absl::Status Change() override {
     absl::SleepFor(absl::Milliseconds(20));  // an erasure rewrites segments
-    if (!log_.CheckWritable().ok()) return store_.Erase({.stream = "kept"}).status();
+    if (!log_.CheckWritable().ok()) return Erase("kept");
     const Item item = erased_.Next();
     const std::string stream = fmt::format("{}-{}", item.lane, item.number);
     absl::Status status =
@@ -113,7 +157,7 @@ class Erasing final : public Workload {
                                   {.stream = "kept", .type = "kept", .data = kept_.Next().value()}})
                          .status());
     if (status.ok()) status = Check().status();  // caches the event
-    if (status.ok()) status = store_.Erase({.stream = stream}).status();
+    if (status.ok()) status = Erase(stream);
     return erased_.Finish(status);
   }
   absl::StatusOr<int64_t> Check() override {
@@ -141,6 +185,12 @@ class Erasing final : public Workload {
   }
 
  private:
+  absl::Status Erase(const std::string& stream) {
+    if (!kIsScheduled) return store_.Erase({.stream = stream}).status();
+    EVENTLOG_RETURN_IF_ERROR(store_.Hide({{.stream = stream}}, absl::Hours(1)));
+    return rng_.Chance(8) ? store_.FinishErasures() : absl::OkStatus();
+  }
+
   EventStore store_;
   SeriesWriter erased_{&facts_.series[0]};
   SeriesWriter kept_{&facts_.series[1]};
@@ -152,7 +202,9 @@ class Erasing final : public Workload {
 
 std::unique_ptr<Workload> NewEventStoreWorkload(const WorkloadRequest& request) {
   if (request.feature == "Event store") return request.New<EventSourcing>();
-  if (request.feature == "Erasure") return request.New<Erasing>();
+  if (request.feature == "Erasure") return request.New<Erasing<false>>();
+  if (request.feature == "Scheduled erasure") return request.New<Erasing<true>>();
+  if (request.feature == "Projections") return request.New<Projecting>();
   return nullptr;
 }
 

@@ -27,11 +27,12 @@ async function route() {
   view = undefined;
   /** @type {HTMLDialogElement} */ ($('ask')).close();
   openMenu(false);
-  await fetchLog({ [kind]: name }).catch(fail);
+  await fetchLog(kind === 'store' ? {} : { [kind]: name }).catch(fail);
   if (hash !== location.hash) return;
   document.title = (name && name + ' – ') + 'eventlog';
   $('main').scrollTo(0, 0);
-  view = kind === 'group' ? new GroupView(name) : new RecordsView(name, wanted);
+  if (kind === 'store') view = new StoreView(name, wanted);
+  else view = kind === 'group' ? new GroupView(name) : new RecordsView(name, wanted);
   if (field) /** @type {HTMLElement | null} */ (document.querySelector(`main [name="${field}"]`))?.focus();
 }
 

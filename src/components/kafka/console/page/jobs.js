@@ -21,6 +21,18 @@ function openDialog(...parts) {
 
 const closeDialog = () => /** @type {HTMLDialogElement} */ ($('ask')).close();
 
+/** Calls `change` if the user confirms. @param {string} action @param {string} effect @param {() => Promise<unknown>} change */
+function confirmChange(action, effect, change) {
+  const result = h('div', { role: 'status' });
+  const apply = () => {
+    confirmed.disabled = true;
+    change().then(closeDialog, (error) => show(result, h('p', { class: 'note' }, reasonOf(error))));
+  };
+  const confirmed = button(action, apply, { class: 'go' });
+  const buttons = h('p', { class: 'buttons' }, confirmed, button('Close', closeDialog, { autofocus: true }));
+  openDialog(h('h1', {}, action), h('p', {}, visible(effect)), result, buttons);
+}
+
 /** Shows the jobs of one queue in one topic. */
 class JobList {
   /** @param {string} group @param {string} topic */
@@ -210,17 +222,8 @@ class JobList {
     this.confirm('Purge', question, () => ask('purge', this.queue));
   }
 
-  /** Calls `change` if the user confirms. @param {string} action @param {string} effect @param {() => Promise<unknown>} change */
+  /** @param {string} action @param {string} effect @param {() => Promise<unknown>} change */
   confirm(action, effect, change) {
-    const result = h('div', { role: 'status' });
-    const apply = () => {
-      confirmed.disabled = true;
-      change()
-        .then(closeDialog, (error) => show(result, h('p', { class: 'note' }, reasonOf(error))))
-        .finally(() => void this.load());
-    };
-    const confirmed = button(action, apply, { class: 'go' });
-    const buttons = h('p', { class: 'buttons' }, confirmed, button('Close', closeDialog, { autofocus: true }));
-    openDialog(h('h1', {}, action), h('p', {}, visible(effect)), result, buttons);
+    confirmChange(action, effect, () => change().finally(() => void this.load()));
   }
 }

@@ -13,7 +13,7 @@
  * @typedef {{ name: string, active: boolean | null, consumers: number, behind: number | null, partitions: Place[],
  *   queue?: boolean }} Group
  *   `active`: null in a read-only log, where the consumers are unknown; `queue`: it is a share group
- * @typedef {{ name: string, topic?: Topic, group?: Group,
+ * @typedef {{ name: string, topic?: Topic, group?: Group, stores?: string[],
  *   topics: { all: number, found: number, records: number, end: number, gaps?: boolean,
  *     shown: { name: string, records: number, end: number, gaps?: boolean }[] },
  *   groups: { all: number, found: number, shown: { name: string, behind: number | null, active: boolean | null }[] } }} Log
@@ -146,6 +146,7 @@ function showList() {
   show(
     $('list'),
     entry('topic', '', showCount(log.topics)),
+    log.stores && [h('h2', {}, 'Event stores'), log.stores.map((store) => entry('store', store))],
     ...list('Topics', log.topics, topics),
     ...list('Groups', log.groups, groups),
   );

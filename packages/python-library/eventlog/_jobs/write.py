@@ -149,6 +149,14 @@ class Write:
         return native_of(topic)
 
 
+def take_contents(write: Write) -> tuple[list[tuple[_core.Topic, _core.Draft]], list[_core.Expectation]]:
+    """Ends an open write, and returns its records and conditions for the commit of an event store."""
+    write._is_open = False  # noqa: SLF001
+    if write._records or write._jobs:  # noqa: SLF001
+        raise ValueError("a command cannot mark a record or a job as done: derive its command_id from that instead")
+    return [(topic, _to_draft(record, [])) for topic, record in write._appends], write._expectations  # noqa: SLF001
+
+
 def _to_draft(record: _core.Draft | TrackedJob, finishing: list[Job]) -> _core.Draft:
     draft = record.prepare(finishing) if isinstance(record, TrackedJob) else record
     if isinstance(draft, JobRef):

@@ -1,0 +1,1 @@
+"""The event store: events, commands, aggregates, subscriptions and projections."""

@@ -1,0 +1,268 @@
+"""Event classes, and events as they are appended and read."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from datetime import datetime
+from typing import Any, Generic, NamedTuple, TypeAlias, TypeVar, overload
+
+from eventlog import _core
+from eventlog._base.arguments import check_name, check_number
+from eventlog._base.time import from_millis
+from eventlog._events import json_codec
+
+_T = TypeVar("_T")
+_T_co = TypeVar("_T_co", covariant=True)
+
+ANY_VERSION = -2
+_UNDECODED: Any = object()
+
+Upcaster: TypeAlias = Callable[[dict[str, Any]], dict[str, Any] | Sequence[object]]
+NewEvent: TypeAlias = tuple[str, str, str | bytes, Sequence[str], int, int, dict[str, str]]
+Query: TypeAlias = list[tuple[str, Sequence[str], Sequence[str]]]
+
+
+class _Schema(NamedTuple):
+    kind: type
+    names: tuple[str, ...]  # the current one first
+    version: int
+    tags: Callable[[Any], Iterable[str]] | None
+    upcast: Mapping[int, Upcaster]
+
+
+_by_class: dict[type, _Schema] = {}
+_by_name: dict[str, _Schema] = {}
+
+
+@overload
+def event(kind: type[_T], /) -> type[_T]: ...
+@overload
+def event(
+    *,
+    name: str | None = None,
+    version: int = 1,
+    tags: Callable[[Any], Iterable[str]] | None = None,
+    upcast: Mapping[int, Upcaster] | None = None,
+    renamed_from: Iterable[str] = (),
+) -> Callable[[type[_T]], type[_T]]: ...
+def event(
+    kind: type | None = None,
+    /,
+    *,
+    name: str | None = None,
+    version: int = 1,
+    tags: Callable[[Any], Iterable[str]] | None = None,
+    upcast: Mapping[int, Upcaster] | None = None,
+    renamed_from: Iterable[str] = (),
+) -> Any:
+    """Declares a dataclass, a pydantic model or a msgspec struct as an event, which is stored as JSON.
+
+    name: its type in the store, by default the name of the class. It must be unique in the process. tags: returns the
+    tags of an event. upcast: by older version, a function from that version's fields to those of the next version, or
+    to a list of events that replace it. renamed_from: earlier names, which queries for the class also match.
+    """
+    check_number(version, "version", 1, 2**31 - 1)
+
+    def declare(kind: type) -> type:
+        if not isinstance(kind, type) or not json_codec.is_supported(kind):
+            raise TypeError(f"{kind!r} is no dataclass, pydantic model or msgspec struct: put @event above @dataclass")
+        names = (check_name(kind.__name__ if name is None else name, "type"), *to_names(renamed_from, "renamed_from"))
+        for taken in (_by_name[each].kind for each in names if each in _by_name):
+            if (taken.__module__, taken.__qualname__) != (kind.__module__, kind.__qualname__):  # else it is reloaded
+                raise ValueError(f"{taken!r} has the same type name as {kind!r}: pass another name=")
+        schema = _by_class[kind] = _Schema(kind, names, version, tags, dict(upcast or {}))
+        _by_name.update(dict.fromkeys(names, schema))
+        return kind
+
+    return declare if kind is None else declare(kind)
+
+
+class RawEvent(NamedTuple):
+    """An event to append that has no class. Read it with `Recorded.raw`."""
+
+    type: str
+    data: str | bytes = b""
+    tags: Sequence[str] = ()
+    schema_version: int = 1
+
+
+class Commit(NamedTuple):
+    """The result of an append or a command."""
+
+    position: int
+    """Of the last event, and so the new version of its stream."""
+    is_duplicate: bool
+    """The command ID was stored before, so nothing was appended, and `position` is the original one."""
+
+
+class Erasure(NamedTuple):
+    """The events of a stream or of a tag were erased. The other field is None."""
+
+    stream: str | None
+    tag: str | None
+
+
+class Filter:
+    """Matches the events that have one of the types, are in the stream, and have all tags. Omitted parts match all."""
+
+    def __init__(self, *types: type | str, stream: str | None = None, tags: Iterable[str] = ()) -> None:
+        self.types = [name for each in types for name in ((each,) if isinstance(each, str) else _schema_of(each).names)]
+        self.stream = None if stream is None else check_name(stream, "stream")
+        self.tags = to_names(tags, "tags")
+
+
+Selector: TypeAlias = type | str | Filter
+
+
+class Recorded(Generic[_T_co]):
+    """An event that was read."""
+
+    __slots__ = ("_data", "_stored")
+
+    def __init__(self, stored: _core.StoredEvent, data: Any = _UNDECODED) -> None:
+        self._stored = stored
+        self._data = data
+
+    def __repr__(self) -> str:
+        return f"<Recorded {self.type} at {self.position}>"
+
+    @property
+    def data(self) -> _T_co:
+        """The instance of the event's class. Raises `ValueError` if there is no such class, or it does not fit."""
+        if self._data is _UNDECODED:
+            self._data = decode(self._stored)[0]
+        return self._data  # type: ignore[no-any-return]
+
+    @property
+    def raw(self) -> bytes:
+        """The data as it is stored."""
+        return self._stored.data
+
+    @property
+    def type(self) -> str:
+        """The type name as it is stored."""
+        return self._stored.type
+
+    @property
+    def position(self) -> int:
+        return self._stored.position
+
+    @property
+    def stream(self) -> str | None:
+        return self._stored.stream or None
+
+    @property
+    def tags(self) -> tuple[str, ...]:
+        return self._stored.tags
+
+    @property
+    def time(self) -> datetime:
+        """When it was appended, in UTC."""
+        return from_millis(self._stored.millis)
+
+    @property
+    def metadata(self) -> dict[str, str]:
+        """Includes "correlation_id" and "causation_id" if the event has them."""
+        return self._stored.metadata
+
+    @property
+    def command_id(self) -> str | None:
+        """Only the last event of a commit has it."""
+        return self._stored.command_id or None
+
+
+def is_event(value: object) -> bool:
+    return type(value) in _by_class or isinstance(value, RawEvent)
+
+
+def is_declared(type_name: str) -> bool:
+    return type_name in _by_name
+
+
+def to_names(names: Iterable[str], argument: str) -> list[str]:
+    if isinstance(names, str):
+        raise TypeError(f"{argument} must be a list of str, not the single str {names!r}")
+    return list(names)
+
+
+def to_query(selectors: Sequence[Selector], stream: str | None, tags: Iterable[str]) -> Query:
+    filters = [each for each in selectors if isinstance(each, Filter)]
+    rest = Filter(*(each for each in selectors if not isinstance(each, Filter)), stream=stream, tags=tags)
+    if filters and (rest.stream or rest.tags):
+        raise TypeError("stream= and tags= do not apply to a Filter: pass them to the Filter")
+    if rest.types or rest.stream or rest.tags:
+        filters.append(rest)
+    return [(each.stream or "", each.tags, each.types) for each in filters]
+
+
+def to_metadata(metadata: Mapping[str, str] | None, cause: Recorded[object] | None) -> dict[str, str]:
+    if cause is None:
+        return dict(metadata or {})
+    position = str(cause.position)
+    correlation = cause.metadata.get("correlation_id") or position
+    return {"correlation_id": correlation, "causation_id": position, **(metadata or {})}
+
+
+def encode(
+    events: Iterable[object], stream: str | None, tags: Iterable[str], expected: int | None, metadata: dict[str, str]
+) -> list[NewEvent]:
+    name, shared = "" if stream is None else check_name(stream, "stream"), to_names(tags, "tags")
+    version = ANY_VERSION if expected is None else check_number(expected, "expected_version", -1)
+    encoded: list[NewEvent] = []
+    for each in events:
+        if isinstance(each, RawEvent):
+            own = to_names(each.tags, "tags")
+            encoded.append((name, each.type, each.data, own + shared, version, each.schema_version, metadata))
+        else:
+            schema = _schema_of(type(each))
+            json_codec.decoder(schema.kind)  # store nothing that cannot be read
+            own = [] if schema.tags is None else to_names(schema.tags(each), "the result of tags")
+            data = json_codec.encode(each)
+            encoded.append((name, schema.names[0], data, own + shared, version, schema.version, metadata))
+    return encoded
+
+
+def decode(stored: _core.StoredEvent) -> Sequence[Any]:
+    """Returns the event's instance, or the events that an upcaster has replaced it with."""
+    schema = _by_name.get(stored.type)
+    try:
+        if schema is None:
+            raise LookupError("no class is declared with @eventlog.event under this name; import its module")
+        if stored.schema_version == schema.version:
+            return [json_codec.decoder(schema.kind)(stored.data or b"{}")]
+        return _upcast(schema, stored.schema_version, json.loads(stored.data or b"{}"))
+    except Exception as error:
+        where = f"position {stored.position} ({stored.type}, version {stored.schema_version})"
+        raise ValueError(f"cannot decode the event at {where}: {error}") from error
+
+
+def to_recorded(stored: _core.StoredEvent) -> list[Recorded[Any]]:
+    schema = _by_name.get(stored.type)
+    if schema is None or stored.schema_version == schema.version:
+        return [Recorded(stored)]
+    try:
+        return [Recorded(stored, data) for data in decode(stored)]
+    except ValueError:  # `data` raises it again
+        return [Recorded(stored)]
+
+
+def to_erasure(names: tuple[str, str]) -> Erasure:
+    return Erasure(names[0] or None, names[1] or None)
+
+
+def _upcast(schema: _Schema, version: int, fields: Any) -> Sequence[Any]:
+    if version > schema.version:
+        raise LookupError(f"this program knows only the versions up to {schema.version}")
+    for older in range(version, schema.version):
+        if older not in schema.upcast:
+            raise LookupError(f"{schema.kind.__name__} has no upcast function for version {older}")
+        if not isinstance(fields := schema.upcast[older](fields), dict):
+            return [fields] if is_event(fields) else list(fields)
+    return [json_codec.decoder(schema.kind)(json_codec.encode(fields))]
+
+
+def _schema_of(kind: type) -> _Schema:
+    if (schema := _by_class.get(kind)) is None:
+        raise TypeError(f"{kind!r} is not an event: declare its class with @eventlog.event")
+    return schema

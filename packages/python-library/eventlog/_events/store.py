@@ -1,0 +1,305 @@
+"""The event store."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import partial
+from typing import Any, TypeVar, overload
+
+from eventlog._base.arguments import check_choice, check_name, check_number
+from eventlog._base.errors import Error
+from eventlog._base.time import Duration, to_seconds, to_timeout
+from eventlog._base.waiting import in_thread
+from eventlog._connect.database import Database, open_database
+from eventlog._events import json_codec
+from eventlog._events.aggregates import Aggregates, Definition
+from eventlog._events.event import (
+    Commit,
+    Erasure,
+    Filter,
+    Query,
+    Recorded,
+    Selector,
+    encode,
+    to_erasure,
+    to_metadata,
+    to_query,
+    to_recorded,
+)
+from eventlog._events.projection import Handlers, Projection
+from eventlog._events.store_state import StoreState, check_is_plain, to_command_id
+from eventlog._events.subscription import Settings, Subscription
+from eventlog._events.transaction import Transaction, run_handler
+
+_T = TypeVar("_T")
+
+_NO_LIMIT = 2**63 - 1
+_PAGE_EVENTS = 1000
+
+
+class EventStore:
+    """Events in one global order, with streams and tags. Returned by `Log.event_store`.
+
+    Events are selected by `types`, `stream` and `tags`, as for a `Filter`. A `Filter` among the types adds its events.
+    A position that a restore has discarded raises `Error` ("LOG_TRUNCATED").
+    """
+
+    def __init__(self, state: StoreState) -> None:
+        self._state = state
+
+    def __repr__(self) -> str:
+        return f"<EventStore {self.name}>"
+
+    @property
+    def name(self) -> str:
+        return self._state.name
+
+    @property
+    def head(self) -> int:
+        """The position of the last commit, or -1."""
+        return self._state.native.head()
+
+    def aggregates(
+        self,
+        category: str,
+        initial: Callable[[], _T],
+        evolve: Callable[[_T, Any], _T] | None = None,
+        *,
+        snapshot_every: int = 0,
+        snapshot_format: str = "",
+        state_type: Any = None,
+        cached_states: int = 1000,
+        skip_unknown_types: bool = False,
+    ) -> Aggregates[_T]:
+        """Defines the aggregates whose streams are `<category>-<id>`. Their events get the tag `category:<category>`.
+
+        initial: returns a new empty state. evolve: returns the state after an event; without it, `state.apply(event)`
+        is called. snapshot_every: a load saves the state as JSON after this many events, under the name
+        `snapshot_format`, which must change whenever the state or `evolve` does. state_type: its annotation, such as
+        `dict[str, Decimal]`; by default its class. cached_states: how many recent states the result keeps in memory.
+        skip_unknown_types: a load ignores events without a declared class, instead of raising `ValueError`.
+        """
+        check_is_plain(initial, "initial")
+        check_choice(skip_unknown_types, "skip_unknown_types", True, False)
+        if evolve is not None:
+            check_is_plain(evolve, "evolve")
+        if check_number(snapshot_every, "snapshot_every", 0) > 0:
+            if not snapshot_format:
+                raise ValueError("snapshot_every needs a snapshot_format, such as 'Account/1'")
+            state_type = state_type or type(initial())
+            json_codec.decoder(state_type)
+        definition = Definition(initial, evolve, snapshot_every, snapshot_format, state_type, skip_unknown_types)
+        return Aggregates(self._state, category, definition, cached_states)
+
+    def append(
+        self,
+        *events: object,
+        stream: str | None = None,
+        tags: Iterable[str] = (),
+        command_id: str | None = None,
+        expected_version: int | None = None,
+        fail_if: Iterable[Filter] | Filter | None = None,
+        after: int = -1,
+        metadata: Mapping[str, str] | None = None,
+        caused_by: Recorded[object] | None = None,
+    ) -> Commit:
+        """Appends the events atomically, and returns once they are durable. They have `tags` in addition to their own.
+
+        command_id: if an append with this ID has ever succeeded, nothing is stored. expected_version: raises `Conflict`
+        unless the stream's last event has this position, or with `NEW`, unless it has none. fail_if: raises `Conflict`
+        if an event after the position `after` matches. caused_by: adds the metadata "causation_id", which is that
+        event's position, and "correlation_id", which is that event's, or else its position too.
+        """
+        encoded = encode(events, stream, tags, expected_version, to_metadata(metadata, caused_by))
+        filters = [fail_if] if isinstance(fail_if, Filter) else fail_if
+        query = None if filters is None else to_query(list(filters), None, ())
+        check_number(after, "after", -1)
+        return Commit(*self._state.native.append(encoded, to_command_id(command_id), query, after, [], []))
+
+    def execute(
+        self,
+        handler: Callable[[Transaction], object],
+        *,
+        command_id: str | None = None,
+        metadata: Mapping[str, str] | None = None,
+        caused_by: Recorded[object] | None = None,
+    ) -> Commit:
+        """Calls `handler(tx)`, and commits what it has appended if nothing that it has read has changed.
+
+        Otherwise it starts over, so the handler must have no side effects. It raises `Conflict` after the store's
+        `retry_timeout`. The handler's exception rejects the command. It must use `tx`, because calls on the store raise
+        `Error` ("IN_CALLBACK"). The other arguments are as for `append`.
+        """
+        check_is_plain(handler, "the handler")
+        return self._state.execute(
+            command_id, partial(run_handler, self._state, handler, to_metadata(metadata, caused_by))
+        )
+
+    async def aexecute(
+        self,
+        handler: Callable[[Transaction], object],
+        *,
+        command_id: str | None = None,
+        metadata: Mapping[str, str] | None = None,
+        caused_by: Recorded[object] | None = None,
+    ) -> Commit:
+        """Like `execute`, on a thread. A cancelled call may still commit, so pass a `command_id`."""
+        return await in_thread(self.execute, handler, command_id=command_id, metadata=metadata, caused_by=caused_by)
+
+    @overload
+    def read(
+        self,
+        kind: type[_T],
+        /,
+        *,
+        stream: str | None = ...,
+        tags: Iterable[str] = ...,
+        after: int = ...,
+        before: int | None = ...,
+        limit: int | None = ...,
+        backwards: bool = ...,
+    ) -> Iterator[Recorded[_T]]: ...
+    @overload
+    def read(
+        self,
+        *types: Selector,
+        stream: str | None = ...,
+        tags: Iterable[str] = ...,
+        after: int = ...,
+        before: int | None = ...,
+        limit: int | None = ...,
+        backwards: bool = ...,
+    ) -> Iterator[Recorded[Any]]: ...
+    def read(
+        self,
+        *types: Selector,
+        stream: str | None = None,
+        tags: Iterable[str] = (),
+        after: int = -1,
+        before: int | None = None,
+        limit: int | None = None,
+        backwards: bool = False,
+    ) -> Iterator[Recorded[Any]]:
+        """Iterates over the matching events between two positions, through the index. Without arguments, over all."""
+        check_choice(backwards, "backwards", True, False)
+        end = _NO_LIMIT if before is None else check_number(before, "before", 0)
+        most = _NO_LIMIT if limit is None else check_number(limit, "limit", 0)
+        return self._read(to_query(types, stream, tags), check_number(after, "after", -1), end, most, backwards)
+
+    def version(self, stream: str) -> int:
+        """Returns the position of the stream's last event, or `NEW`."""
+        last = self._state.native.read([(check_name(stream, "stream"), (), ())], -1, _NO_LIMIT, 1, True)[0]
+        return last[0].position if last else -1
+
+    def subscribe(
+        self,
+        name: str | None,
+        *types: Selector,
+        stream: str | None = None,
+        tags: Iterable[str] = (),
+        after: int | None = None,
+        checkpoint: Any = None,
+        standby: bool = False,
+        on_erase: Callable[[Erasure], object] | None = None,
+        timeout: Duration | None = None,
+        page_size: int = 1000,
+    ) -> Subscription[Any]:
+        """Follows the matching events from the checkpoint of `name` on, or without a name, from the start.
+
+        after: replaces the checkpoint. checkpoint: a connection of `sqlite3` or psycopg without an open transaction.
+        Each page of events and its checkpoint are then one transaction, so the loop's changes through that connection
+        take effect exactly once. The loop must not commit. standby: waits while another subscription has the name,
+        instead of raising `Error` ("GROUP_ACTIVE"). on_erase: deletes what was derived from erased events; without it,
+        an erasure raises `Error`. timeout: as for `Log.consumer`.
+        """
+        check_choice(standby, "standby", True, False)
+        if name is not None:
+            check_name(name, "subscription")
+        if after is not None:
+            check_number(after, "after", -1)
+        if checkpoint is not None and (name is None or after is not None):
+            raise ValueError("checkpoint= needs a name, and excludes after=")
+        if on_erase is not None:
+            check_is_plain(on_erase, "on_erase")
+        query, size = to_query(types, stream, tags), check_number(page_size, "page_size", 1)
+        return Subscription(
+            self._state, Settings(name, query, after, checkpoint, standby, on_erase, to_timeout(timeout), size)
+        )
+
+    def projection(
+        self,
+        name: str,
+        *types: Selector,
+        database: Database,
+        apply: Callable[[Any, Recorded[Any]], object],
+        erase: Callable[[Any, Erasure], object] | None = None,
+    ) -> Projection:
+        """Starts a thread that calls `apply(transaction, event)` for each matching event, and `erase` for each erasure.
+
+        The checkpoint is stored in the same transaction. After an exception the event is retried, except that `Reject`
+        skips it and logs an error. Every process can call this; one applies the events, and the others stand by.
+        `database` and the transaction are as for `Log.inbox`.
+        """
+        check_is_plain(apply, "apply")
+        if erase is not None:
+            check_is_plain(erase, "erase")
+        if self._state.log.is_read_only:
+            raise Error("a projection needs a writable log: use subscribe with checkpoint=", "READ_ONLY")
+        return Projection(self._state, open_database(database), name, to_query(types, None, ()), Handlers(apply, erase))
+
+    def wait_for(self, name: str, position: int, timeout: Duration | None = None) -> None:
+        """Waits until a subscription or projection, in any process, has reached the position. Raises `TimeoutError`."""
+        check_number(position, "position", -1)
+        try:
+            self._state.native.wait_for(check_name(name, "subscription"), position, to_timeout(timeout))
+        except Error as error:
+            if error.reason != "TIMED_OUT":
+                raise
+            raise TimeoutError(str(error)) from None
+
+    def erase(self, *, stream: str | None = None, tag: str | None = None, within: Duration | None = None) -> int:
+        """Erases the events of a stream or of a tag, and returns how many there were. They are invisible at once.
+
+        By default, it returns when no file of the log contains them. With `within`, they stay in the files until
+        `finish_erasures`, which you must call within that time.
+        """
+        if (stream is None) == (tag is None):
+            raise TypeError("pass either stream= or tag=")
+        count = self._state.native.hide(stream or "", tag or "", 0 if within is None else to_seconds(within, "within"))
+        if within is None:
+            self.finish_erasures()
+        return count
+
+    def finish_erasures(self) -> None:
+        """Removes all erased events from the files. It rewrites each segment that has one."""
+        self._state.native.finish_erasures()
+
+    def overdue_erasures(self) -> list[Erasure]:
+        """Returns the erasures whose events are still in the files after their deadline."""
+        return [to_erasure(each) for each in self._state.native.overdue()]
+
+    def streams(self, prefix: str = "") -> dict[str, int]:
+        """Returns the number of events by stream, sorted by name. Reads the whole store."""
+        return self._state.native.names("streams", prefix)
+
+    def types(self, prefix: str = "") -> dict[str, int]:
+        """Like `streams`, by type."""
+        return self._state.native.names("types", prefix)
+
+    def tags(self, prefix: str = "") -> dict[str, int]:
+        """Like `streams`, by tag."""
+        return self._state.native.names("tags", prefix)
+
+    def lags(self) -> dict[str, int]:
+        """Returns by how many positions each named subscription or projection is behind."""
+        return self._state.native.lags()
+
+    def _read(self, query: Query, after: int, before: int, limit: int, backwards: bool) -> Iterator[Recorded[Any]]:
+        is_caught_up = False
+        while limit > 0 and not is_caught_up:
+            size = min(limit, _PAGE_EVENTS)
+            page, after, before, is_caught_up = self._state.native.read(query, after, before, size, backwards)
+            limit -= len(page)
+            for stored in page:
+                events = to_recorded(stored)
+                yield from reversed(events) if backwards else events

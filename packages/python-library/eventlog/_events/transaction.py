@@ -1,0 +1,103 @@
+"""The reads and writes of a command across streams."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable, Iterable
+from typing import Any, ParamSpec, TypeVar, overload
+
+from eventlog import _core
+from eventlog._base.errors import Error
+from eventlog._events.aggregates import Aggregates, encode_for, load_in, restarting, store_of
+from eventlog._events.event import Recorded, Selector, encode, to_query, to_recorded
+from eventlog._events.store_state import StoreState
+from eventlog._jobs.task import Task, TrackedTask
+from eventlog._jobs.write import Write, take_contents
+
+_P = ParamSpec("_P")
+_T = TypeVar("_T")
+
+
+class Transaction:
+    """One attempt of `EventStore.execute`. Only the handler's thread may use it, and only until the handler returns.
+
+    Its reads see the store as of the attempt's start, without the attempt's own events.
+    """
+
+    def __init__(self, store: StoreState, command: _core.Command, metadata: dict[str, str]) -> None:
+        self._store = store
+        self._native = command
+        self._metadata = metadata
+        self._thread: int | None = threading.get_native_id()
+        self._write: Write | None = None
+
+    @overload
+    def read(self, kind: type[_T], /, *, stream: str | None = ..., tags: Iterable[str] = ...) -> list[Recorded[_T]]: ...
+    @overload
+    def read(self, *types: Selector, stream: str | None = ..., tags: Iterable[str] = ...) -> list[Recorded[Any]]: ...
+    def read(self, *types: Selector, stream: str | None = None, tags: Iterable[str] = ()) -> list[Recorded[Any]]:
+        """Returns the matching events, as for `EventStore.read`. The command starts over if another one is appended."""
+        events = restarting(self._command.read, to_query(types, stream, tags))
+        return [each for stored in events for each in to_recorded(stored)]
+
+    def last(self, *types: Selector, stream: str | None = None, tags: Iterable[str] = ()) -> Recorded[Any] | None:
+        """Like `read`, but reads only the last matching event."""
+        stored = restarting(self._command.last, to_query(types, stream, tags))
+        events = [] if stored is None else to_recorded(stored) or self.read(*types, stream=stream, tags=tags)
+        return events[-1] if events else None
+
+    def load(self, aggregates: Aggregates[_T], id: object) -> _T:
+        """Returns the state of an aggregate. The command starts over if its stream changes."""
+        return load_in(self._own(aggregates), self._command, id)
+
+    def append(self, *events: object, stream: str | None = None, tags: Iterable[str] = ()) -> None:
+        """Adds events to the commit. They have `tags` in addition to their own."""
+        self._command.add(encode(events, stream, tags, None, self._metadata), [], [])
+
+    def append_to(self, aggregates: Aggregates[Any], id: object, *events: object) -> None:
+        """Adds events of an aggregate to the commit."""
+        self._command.add(encode_for(self._own(aggregates), id, events, self._metadata), [], [])
+
+    def put(self, task: Task[_P, Any] | TrackedTask[_P, Any], /, *args: _P.args, **kwargs: _P.kwargs) -> None:
+        """Adds a job, which is stored atomically with the events."""
+        self.write.put(task, *args, **kwargs)
+
+    @property
+    def write(self) -> Write:
+        """For records of other topics, which are stored atomically with the events. It does not support `done`."""
+        self._check_open()
+        if self._write is None:
+            self._write = Write(self._store.log).__enter__()
+        return self._write
+
+    @property
+    def _command(self) -> _core.Command:
+        self._check_open()
+        return self._native
+
+    def _check_open(self) -> None:
+        if self._thread != threading.get_native_id():
+            raise RuntimeError("a Transaction can only be used by its handler, until that returns")
+
+    def _own(self, aggregates: Aggregates[_T]) -> Aggregates[_T]:
+        other = store_of(aggregates)
+        if (other.log.identity, other.name) != (self._store.log.identity, self._store.name):
+            raise Error(f"these aggregates belong to another event store than {self._store.name}", "WRONG_LOG")
+        return aggregates
+
+    def _run(self, handler: Callable[[Transaction], object]) -> None:
+        try:
+            result = handler(self)
+        finally:
+            self._thread = None
+        if hasattr(result, "cr_frame") or hasattr(result, "gi_frame"):
+            result.close()  # type: ignore[attr-defined]
+            raise TypeError("a handler must be neither a coroutine nor a generator: call tx.append")
+        if self._write is not None:
+            self._native.add([], *take_contents(self._write))
+
+
+def run_handler(
+    store: StoreState, handler: Callable[[Transaction], object], metadata: dict[str, str], command: _core.Command
+) -> None:
+    Transaction(store, command, metadata)._run(handler)  # noqa: SLF001

@@ -1,0 +1,168 @@
+#include "event_store/archive.h"
+
+#include <utility>
+
+#include "base/error.h"
+#include "event_store/command_attempt.h"
+#include "event_store/event_format.h"
+#include "event_store/page_reader.h"
+#include "event_store/validation.h"
+#include "fmt/format.h"
+
+namespace eventlog::inline v1::event_store_internal {
+namespace {
+
+constexpr std::size_t kBytesPerImportWrite = 1 << 20;
+constexpr std::size_t kRecordOverheadBytes = 64;
+constexpr int64_t kMaxUnusedPositions = 1 << 29;  // less than a restore skips
+
+std::optional<ArchiveEntry> VisibleEntry(const RecordView& record, const StoreView& view) {
+  const EventView event = PageReader::ViewOf(record);
+  if (IsEvent(record) && !view.unfinished.Include(event)) return EntryOf(event);
+  ArchiveEntry entry = {record.offset(), record.timestamp()};
+  const std::optional<int64_t> position = NumberIn(record.headers(), kPositionHeader);
+  if (!event.command_id().empty()) {
+    entry.content = ArchivedCommand{std::string(event.command_id()), position};
+  } else if (std::optional<Erasure> erasure = ErasureIn(record)) {
+    entry.content = *std::move(erasure);
+  } else if (record.headers().Last(kRestoredHeader.key).has_value()) {
+    entry.content = ArchivedRestore{position.value_or(kStartPosition)};
+  } else {
+    return std::nullopt;
+  }
+  return entry;
+}
+
+absl::Status ExportFrom(int64_t begin, Store* store, const StoreView& view,
+                        absl::FunctionRef<absl::Status(const ArchiveEntry&)> visit) {
+  const RecordSelector all;
+  const auto export_record = [&](const RecordView& record) {
+    const std::optional<ArchiveEntry> entry = VisibleEntry(record, view);
+    return entry.has_value() ? visit(*entry) : absl::OkStatus();
+  };
+  for (const RestoreGap& gap : view.gaps) {
+    if (gap.marker < begin) continue;
+    EVENTLOG_RETURN_IF_ERROR(
+        ForEachRecord(store->topic(), {{&all, 1}, begin, gap.last_kept + 1}, export_record));
+    begin = gap.marker;
+  }
+  return ForEachRecord(store->topic(), {{&all, 1}, begin, view.head + 1}, export_record);
+}
+
+}  // namespace
+
+ArchiveEntry EntryOf(const EventView& event) {
+  ArchivedEvent archived = {{.stream = std::string(event.stream()),
+                             .type = std::string(event.type()),
+                             .data = std::string(event.data()),
+                             .schema_version = event.schema_version(),
+                             .metadata = event.metadata()},
+                            std::string(event.command_id()),
+                            event.commit_position()};
+  for (const std::string_view tag : event.tags()) archived.event.tags.emplace_back(tag);
+  return {event.position(), event.timestamp(), std::move(archived)};
+}
+
+absl::Status ExportStore(const EventStore& store,
+                         absl::FunctionRef<absl::Status(const ArchiveEntry&)> visit) {
+  Store* const state = Store::Of(store).get();
+  EVENTLOG_RETURN_IF_ERROR(CheckUsable(state));
+  EVENTLOG_ASSIGN_OR_RETURN(StoreView view, state->View());
+  EVENTLOG_RETURN_IF_ERROR(visit({.content = ArchiveBegin{!view.gaps.empty()}}));
+  // An erasure moves the command IDs of its events to the end of the store.
+  bool may_move_ids = !view.unfinished.empty();
+  for (int64_t begin = 0;; may_move_ids = false) {
+    EVENTLOG_RETURN_IF_ERROR(ExportFrom(begin, state, view, visit));
+    EVENTLOG_ASSIGN_OR_RETURN(StoreView now, state->View());
+    if (!may_move_ids && now.last_erasure == view.last_erasure) break;
+    begin = view.head + 1;
+    view = std::move(now);
+  }
+  return visit({.position = view.head, .content = ArchiveEnd()});
+}
+
+StoreImporter::StoreImporter(const EventStore& store, int64_t end)
+    : store_(Store::Of(store)), written_(end) {}
+
+absl::Status StoreImporter::Add(const ArchiveEntry& entry) {
+  if (std::holds_alternative<ArchiveBegin>(entry.content)) return absl::OkStatus();
+  if (std::holds_alternative<ArchiveEnd>(entry.content)) {
+    return FillUpTo(std::max(entry.position.value_or(kStartPosition), end() - 1) + 1);
+  }
+  if (const auto* const restore = std::get_if<ArchivedRestore>(&entry.content)) {
+    return FillUpTo(restore->last_kept + 1);
+  }
+  EVENTLOG_RETURN_IF_ERROR(FillUpTo(entry.position.value_or(end())));
+  Record record;
+  if (const auto* const archived = std::get_if<ArchivedEvent>(&entry.content)) {
+    EVENTLOG_ASSIGN_OR_RETURN(record, RecordOf(*archived, end()));
+  } else if (const auto* const command = std::get_if<ArchivedCommand>(&entry.content)) {
+    EVENTLOG_RETURN_IF_ERROR(CheckName("the command ID", command->id));
+    record = CommandRecord(command->id, command->result.value_or(end()));
+  } else {
+    EVENTLOG_ASSIGN_OR_RETURN(record, NoticeOf(std::get<Erasure>(entry.content)));
+  }
+  if (entry.time.has_value()) record.timestamp = *entry.time;
+  return Append(std::move(record));
+}
+
+absl::StatusOr<Record> StoreImporter::RecordOf(const ArchivedEvent& archived, int64_t position) {
+  const NewEvent& event = archived.event;
+  EVENTLOG_RETURN_IF_ERROR(CheckEvent(event));
+  EVENTLOG_RETURN_IF_ERROR(CheckOptionalName("the command ID", archived.command_id));
+  const int64_t last = archived.commit_position.value_or(position);
+  if (last < position || last - position > kMaxUnusedPositions) {
+    return Invalid(fmt::format("its commit cannot end at position {}", last));
+  }
+  if (std::exchange(commit_last_, last) != last) commit_first_ = position;
+  Record record = {.value = event.data, .headers = HeadersOf(event)};
+  if (!event.stream.empty()) record.key = event.stream;
+  if (commit_first_ != last) {
+    record.headers.Add(kCommitHeader, fmt::format("{}/{}", position - commit_first_ + 1,
+                                                  last - commit_first_ + 1));
+  }
+  if (!archived.command_id.empty()) record.headers.Add(kCommandHeader, archived.command_id);
+  return record;
+}
+
+absl::Status StoreImporter::FillUpTo(int64_t position) {
+  if (position < end() || position - end() > kMaxUnusedPositions) {
+    return Invalid(fmt::format("position {} cannot follow position {}", position, end() - 1));
+  }
+  while (end() < position) EVENTLOG_RETURN_IF_ERROR(Append({}));
+  return absl::OkStatus();
+}
+
+absl::Status StoreImporter::Append(Record record) {
+  std::size_t bytes = kRecordOverheadBytes + (record.key.has_value() ? record.key->size() : 0) +
+                      (record.value.has_value() ? record.value->size() : 0);
+  for (const Header& header : record.headers.view()) {
+    bytes += header.key.size() + header.value.view().size();
+  }
+  if (pending_bytes_ + bytes > kBytesPerImportWrite) EVENTLOG_RETURN_IF_ERROR(Flush());
+  pending_.push_back(std::move(record));
+  pending_bytes_ += bytes;
+  return absl::OkStatus();
+}
+
+absl::Status StoreImporter::Flush() {
+  if (pending_.empty()) return absl::OkStatus();
+  const std::vector<ProducerRecord> views(pending_.begin(), pending_.end());
+  const RecordSelector any;
+  const absl::Status status =
+      store_->topic().Write({.records = views, .unless = {&any, 1}, .from = written_}).status();
+  if (ReasonOf(status) == ErrorReason::kConflict) {
+    return internal::MakeError(ErrorReason::kConflict, "another writer has appended to the store");
+  }
+  if (const std::size_t index = FailedIndex(status).value_or(0); index > 0) {
+    const int64_t position = written_ + static_cast<int64_t>(index) - 1;
+    return internal::Annotate(status, fmt::format("the event at position {}", position));
+  }
+  EVENTLOG_RETURN_IF_ERROR(status);
+  written_ = end();
+  pending_.clear();
+  pending_bytes_ = 0;
+  return absl::OkStatus();
+}
+
+}  // namespace eventlog::inline v1::event_store_internal

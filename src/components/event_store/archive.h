@@ -1,0 +1,78 @@
+// Exports and imports a store with its positions. The CLI converts the entries to JSON.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "eventlog/event_store.h"
+
+namespace eventlog::inline v1::event_store_internal {
+
+class Store;
+
+// The first entry.
+struct ArchiveBegin {
+  bool has_restores = false;
+};
+struct ArchivedEvent {
+  NewEvent event = {};
+  std::string command_id = {};
+  std::optional<int64_t> commit_position = {};  // not set: the event ends its own commit
+};
+// A command that has no event, or whose last event is erased.
+struct ArchivedCommand {
+  std::string id = {};
+  std::optional<int64_t> result = {};  // not set: the position of the entry
+};
+// The record after the positions that a restore has skipped.
+struct ArchivedRestore {
+  int64_t last_kept = kStartPosition;
+};
+// The last entry. Its position is the head.
+struct ArchiveEnd {};
+
+struct ArchiveEntry {
+  std::optional<int64_t> position = {};  // not set: the next one
+  std::optional<absl::Time> time = {};   // not set: now
+  std::variant<ArchiveBegin, ArchivedEvent, ArchivedCommand, Erasure, ArchivedRestore, ArchiveEnd>
+      content = {};
+};
+
+ArchiveEntry EntryOf(const EventView& event);
+
+// Visits the entries in order, without hidden events. If erasures begin in the meantime, it
+// continues past their notices, so that an import removes the events that were visited too early.
+absl::Status ExportStore(const EventStore& store,
+                         absl::FunctionRef<absl::Status(const ArchiveEntry&)> visit);
+
+// Appends entries to a store. It fills unused positions with empty records. Not thread-safe.
+class StoreImporter {
+ public:
+  // The store must end at `end`. If anything else appends to it, the import fails.
+  StoreImporter(const EventStore& store, int64_t end);
+
+  // The next free position.
+  int64_t end() const { return written_ + std::ssize(pending_); }
+  // InvalidArgument. For ArchivedRestore, it only fills the positions up to `last_kept`; the caller
+  // must then skip the others (see AddRestoreGap), and continue with a new importer.
+  absl::Status Add(const ArchiveEntry& entry);
+  absl::Status Flush();
+
+ private:
+  absl::Status Append(Record record);
+  absl::Status FillUpTo(int64_t position);
+  absl::StatusOr<Record> RecordOf(const ArchivedEvent& archived, int64_t position);
+
+  const std::shared_ptr<Store> store_;
+  int64_t written_;
+  std::vector<Record> pending_;
+  std::size_t pending_bytes_ = 0;
+  int64_t commit_first_ = 0;  // the positions of the last event's commit
+  int64_t commit_last_ = kStartPosition;
+};
+
+}  // namespace eventlog::inline v1::event_store_internal

@@ -1,0 +1,292 @@
+# mypy: allow-untyped-defs, allow-untyped-calls, allow-incomplete-defs
+"""Tests of the event store, in one process."""
+
+import asyncio
+import enum
+import sqlite3
+import threading
+from contextlib import closing
+from dataclasses import dataclass, field
+from datetime import UTC, datetime, timedelta
+from decimal import Decimal
+from pathlib import Path
+from uuid import UUID, uuid4
+
+import pydantic
+import pytest
+
+import eventlog
+from databases import Database
+from eventlog import Erasure, Filter, RawEvent
+from processes import LONG, eventually
+
+
+@eventlog.event(tags=lambda e: [f"customer:{e.customer}"])
+@dataclass(frozen=True)
+class Deposited:
+    customer: str
+    cents: int
+
+
+@eventlog.event(
+    version=3,
+    renamed_from=["Debited"],
+    upcast={
+        1: lambda old: {"euros": old["amount"]},
+        2: lambda old: [Withdrawn(100)] * old["euros"] if old["euros"] < 3 else {"cents": old["euros"] * 100},
+    },
+)
+@dataclass(frozen=True)
+class Withdrawn:
+    cents: int
+
+
+def evolve(balance, e):
+    return balance + (e.cents if isinstance(e, Deposited) else -e.cents)
+
+
+def withdraw(balance, cents):
+    if balance < cents:
+        raise ValueError("insufficient funds")
+    return Withdrawn(cents)
+
+
+def cents(events):
+    return [e.data.cents for e in events]
+
+
+@pytest.fixture
+def store(log: eventlog.Log) -> eventlog.EventStore:
+    return log.event_store("bank")
+
+
+def test_commands_are_decided_once_on_the_current_state(store: eventlog.EventStore) -> None:
+    accounts = store.aggregates("account", int, evolve)
+    first = accounts.append(7, Deposited("ann", 900), expected_version=eventlog.NEW, metadata={"correlation_id": "r"})
+    [cause] = store.read(Deposited, tags=["customer:ann", "category:account"])
+    done = accounts.execute(7, withdraw, 500, command_id="81", caused_by=cause)
+    assert accounts.execute(7, withdraw, 500, command_id="81") == (done.position, True)
+    with pytest.raises(ValueError, match="insufficient funds"):
+        accounts.execute(7, withdraw, 500)
+    with pytest.raises(eventlog.Conflict) as conflict:
+        accounts.execute(7, withdraw, 1, expected_version=first.position)
+    assert conflict.value.offset == done.position == store.version("account-7")
+    assert accounts.load_with_version(7) == (400, done.position)
+    assert (accounts.load(7, at=first.position), accounts.load(7, at=datetime(2000, 1, 1, tzinfo=UTC))) == (900, 0)
+    [last] = store.read(backwards=True, limit=1)
+    assert (last.raw, last.command_id) == (b'{"cents":500}', "81")
+    assert last.metadata == {"correlation_id": "r", "causation_id": "0"}
+    assert (store.streams(), store.types("W")) == ({"account-7": 2}, {"Withdrawn": 1})
+
+
+def test_threads_never_exceed_a_limit_across_streams(log: eventlog.Log, store: eventlog.EventStore) -> None:
+    queue = log.queue("mails")
+    welcome = queue.task(name="welcome")(lambda student: None)
+
+    def enroll(tx: eventlog.Transaction) -> None:
+        last = tx.last("Enrolled", tags=["course:1"])
+        if len(tx.read("Enrolled", tags=["course:1"])) < 20:
+            tx.append(RawEvent("Enrolled", str(int(last.raw) + 1 if last else 1)), tags=["course:1"])
+            tx.put(welcome, "ann")
+
+    threads = [threading.Thread(target=lambda: [store.execute(enroll) for _ in range(8)]) for _ in range(4)]
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join()
+    assert [int(e.raw) for e in store.read()] == list(range(1, 21))
+    assert len(list(log.read("mails"))) == 20
+    with pytest.raises(eventlog.Conflict):
+        store.append(RawEvent("Closed"), fail_if=Filter("Enrolled"), after=18)
+
+
+def test_a_handler_that_is_misused_stores_nothing(store: eventlog.EventStore) -> None:
+    async def coroutine(tx):
+        pass
+
+    def interrupted(tx):
+        tx.append(Withdrawn(1))
+        raise KeyboardInterrupt
+
+    escaped: list[eventlog.Transaction] = []
+    store.execute(escaped.append)
+    for call, error, message in [
+        (lambda: escaped[0].append(Withdrawn(1)), RuntimeError, "until that returns"),
+        (lambda: store.execute(coroutine), TypeError, "async def"),
+        (lambda: store.execute(lambda tx: coroutine(None)), TypeError, "coroutine"),
+        (lambda: store.execute(interrupted), KeyboardInterrupt, None),
+        (lambda: store.execute(lambda tx: store.version("a")), eventlog.Error, "tx.read"),
+        (lambda: store.append({"cents": 1}), TypeError, "@eventlog.event"),
+        (lambda: store.append(Withdrawn(1), tags="ann"), TypeError, "list of str"),
+        (lambda: store.append(Withdrawn(1), metadata={"n": 1}), TypeError, "a str"),  # type: ignore[dict-item]
+        (lambda: list(store.read(stream="")), ValueError, "empty"),
+        (lambda: eventlog.event(name="Withdrawn")(Line), ValueError, "same type name"),
+    ]:
+        with pytest.raises(error, match=message):
+            call()
+    assert store.head == -1
+
+
+@dataclass
+class Basket:
+    items: list[int] = field(default_factory=list)
+    applied = 0
+
+    def apply(self, e) -> None:
+        self.items.append(e.cents)
+        Basket.applied += 1
+
+
+def test_states_are_cached_and_saved_but_never_shared(store: eventlog.EventStore) -> None:
+    def baskets():
+        return store.aggregates("basket", Basket, snapshot_every=1500, snapshot_format="Basket/1")
+
+    def load(aggregates):
+        Basket.applied = 0
+        state = aggregates.load(1)
+        size = len(state.items)
+        state.items.clear()
+        return size, Basket.applied
+
+    cached = baskets()
+    cached.append(1, *[Withdrawn(1)] * 2500, Deposited("ann", 2))
+    assert (load(cached), load(cached), load(baskets())) == ((2501, 2501), (2501, 0), (2501, 0))
+    assert store.erase(tag="customer:ann", within=timedelta(days=1)) == 1
+    assert load(cached) == (2500, 2500)
+    assert (store.erase(tag="typo"), store.overdue_erasures()) == (0, [])
+
+
+class Color(enum.Enum):
+    RED = "red"
+
+
+@dataclass(frozen=True)
+class Line:
+    price: Decimal
+    parts: "tuple[Line, ...]" = ()
+
+
+@eventlog.event
+@dataclass
+class Everything:
+    id: UUID
+    at: datetime | None
+    lines: dict[int, list[Line]]
+    color: Color
+    raw: bytes
+    labels: frozenset[str]
+    wait: timedelta
+
+
+def test_annotations_restore_the_types_that_json_lacks(store: eventlog.EventStore) -> None:
+    @eventlog.event
+    class Priced(pydantic.BaseModel):
+        price: Decimal = pydantic.Field(alias="Price")
+
+    lines = {1: [Line(Decimal("1.10"), (Line(Decimal(2)),))]}
+    events = [
+        Everything(uuid4(), datetime.now(UTC), lines, Color.RED, b"\xff", frozenset("ab"), timedelta(seconds=1.5)),
+        Priced(Price=Decimal("0.1")),
+    ]
+    store.append(*events)
+    assert [e.data for e in store.read()] == events
+
+
+def test_old_versions_are_upcast_and_unknown_ones_name_their_position(store: eventlog.EventStore) -> None:
+    old = [RawEvent("Debited", f'{{"amount": {n}}}') for n in (0, 2, 5)]
+    store.append(*old, RawEvent("Frozen"), RawEvent("Withdrawn", "{}", schema_version=4), stream="account-1")
+    *known, newer = store.read(Withdrawn)
+    assert cents(known) == [100, 100, 500]
+    with pytest.raises(ValueError, match="position 4 .* up to 3"):
+        _ = newer.data
+    assert store.aggregates("account", int, evolve, skip_unknown_types=True).load(1, at=3) == -700
+    with pytest.raises(ValueError, match="position 3"):
+        store.aggregates("account", int, evolve).load(1)
+
+
+def test_a_subscription_continues_at_the_first_commit_that_is_not_done(store: eventlog.EventStore) -> None:
+    store.append(Withdrawn(1))
+    store.append(Withdrawn(2), Withdrawn(3))
+    store.append(Deposited("ann", 9))
+    with store.subscribe("view", Withdrawn, timeout=0) as subscription:
+        assert [e.position for e, _ in zip(subscription, range(2), strict=False)] == [0, 1]
+        with pytest.raises(eventlog.Error, match="already open"):
+            store.subscribe("view")
+        standby = store.subscribe("view", Withdrawn, standby=True, timeout=0)
+        assert list(standby) == []
+    with standby:
+        assert cents(standby) == [2, 3]
+        assert store.lags() == {"view": 0}
+        store.erase(tag="customer:ann")
+        with pytest.raises(eventlog.Error, match="on_erase"):
+            list(standby)
+    with pytest.raises(TimeoutError):
+        store.wait_for("view", store.head, 0)
+    erased: list[Erasure] = []
+    with store.subscribe("view", on_erase=erased.append, timeout=0) as subscription:
+        assert (list(subscription), erased) == ([], [Erasure(None, "customer:ann")])
+
+
+def test_async_loops_wait_for_async_commands_and_end_at_close(store: eventlog.EventStore) -> None:
+    accounts = store.aggregates("account", int, evolve)
+
+    async def main() -> list[int]:
+        async def follow() -> list[int]:
+            return [e.data.cents async for e in subscription]
+
+        async with store.subscribe("view", Withdrawn) as subscription:
+            follower = asyncio.create_task(follow())
+            await store.aexecute(lambda tx: tx.append_to(accounts, 1, Deposited("ann", 9)))
+            for amount in (1, 2):
+                position = (await accounts.aexecute(1, withdraw, amount)).position
+                await asyncio.to_thread(store.wait_for, "view", position, LONG)
+            await asyncio.to_thread(subscription.close)
+            return [*await follower, await accounts.aload(1)]
+
+    assert asyncio.run(main()) == [1, 2, 6]
+
+
+def test_a_view_is_rolled_back_with_its_checkpoint_and_detects_a_restore(directory: Path, tmp_path: Path) -> None:
+    def follow(log, act=lambda e: None):
+        with log.event_store("bank").subscribe("view", checkpoint=db, timeout=0, page_size=2) as subscription:
+            for e in subscription:
+                db.execute("INSERT INTO moves VALUES (?)", [e.data.cents])
+                act(e)
+        return [row[0] for row in db.execute("SELECT * FROM moves")]
+
+    with closing(sqlite3.connect(tmp_path / "view.db")) as db, eventlog.open(directory) as log:
+        db.execute("CREATE TABLE moves(cents)")
+        for amount in range(4):
+            log.event_store("bank").append(Withdrawn(amount))
+            if amount == 1:
+                log.backup(tmp_path / "backup")
+        with pytest.raises(ZeroDivisionError):
+            follow(log, lambda e: 1 / (e.position - 3))
+        with pytest.raises(sqlite3.DatabaseError, match="not authorized"):
+            follow(log, lambda e: db.commit())
+        assert follow(log) == follow(log) == [0, 1, 2, 3]
+        eventlog.restore(tmp_path / "backup", tmp_path / "restored")
+        with eventlog.open(tmp_path / "restored") as restored, pytest.raises(eventlog.Error) as error:
+            restored.event_store("bank").append(*[Withdrawn(9)] * 5)
+            follow(restored)
+        assert (error.value.reason, error.value.offset) == ("LOG_TRUNCATED", 1)
+
+
+def test_a_projection_retries_errors_and_skips_rejections(store: eventlog.EventStore, database: Database) -> None:
+    failures = [OSError("later")] * 2
+
+    def apply(connection, e):
+        connection.execute(f"INSERT INTO moves VALUES ({e.data.cents})")
+        if e.data.cents == 2 and failures:
+            raise failures.pop()
+        if e.data.cents == 3:
+            raise eventlog.Reject("never")
+
+    database.sql("CREATE TABLE moves(cents int)")
+    for amount in range(5):
+        store.append(Withdrawn(amount))
+    with store.projection("moves", Withdrawn, database=database, apply=apply) as projection:
+        projection.catch_up(LONG)
+        store.erase(stream="other")
+        eventually(lambda: "pass erase=" in str(projection.error))
+    assert database.sql("SELECT cents FROM moves ORDER BY 1") == [(0,), (1,), (2,), (4,)]

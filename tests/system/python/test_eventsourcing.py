@@ -1,0 +1,46 @@
+"""Runs the recorder tests that come with the `eventsourcing` package, in memory, as the owner and as a guest."""
+
+from pathlib import Path
+
+import pytest
+
+pytest.importorskip("Crypto")
+
+from eventsourcing.dcb import tests as dcb  # noqa: E402
+from eventsourcing.persistence import InfrastructureFactory  # noqa: E402
+from eventsourcing.tests import persistence as theirs  # noqa: E402
+
+import eventlog  # noqa: E402
+import eventlog.eventsourcing as ours  # noqa: E402
+
+# unittest's classes cannot use a fixture with parameters, so each of their tests is a parameter too.
+CASES = {
+    "AggregateRecorder": theirs.AggregateRecorderTestCase,
+    "ApplicationRecorder": theirs.ApplicationRecorderTestCase,
+    "TrackingRecorder": theirs.TrackingRecorderTestCase,
+    "ProcessRecorder": theirs.ProcessRecorderTestCase,
+}
+TESTS = [(kind, case, name) for kind, case in CASES.items() for name in dir(case) if "test_" in name]
+TESTS.append(("ApplicationRecorder", theirs.NonInterleavingNotificationIDsBaseCase, "test"))
+
+
+@pytest.mark.parametrize(("kind", "case", "name"), TESTS, ids=[f"{kind}.{name}" for kind, _, name in TESTS])
+def test_recorder(log: eventlog.Log, kind: str, case: type, name: str) -> None:
+    test = type("Test", (case,), {"create_recorder": lambda self: getattr(ours, kind)(log, "app")})(name)
+    test.setUp()
+    getattr(test, name)()
+
+
+@pytest.mark.parametrize("name", ["_test_append_read", "_test_append_subscribe"])
+def test_dcb_recorder(log: eventlog.Log, name: str) -> None:
+    case = getattr(dcb, "DcbRecorderTestCase", None) or dcb.DCBRecorderTestCase
+    getattr(case(), name)(ours.DCBRecorder(log, "app"))
+
+
+def test_the_factory_is_chosen_by_the_environment(directory: Path) -> None:
+    env = {"PERSISTENCE_MODULE": "eventlog.eventsourcing", "EVENTLOG_DIRECTORY": str(directory)}
+    factory: object = InfrastructureFactory.construct(env)
+    assert isinstance(factory, ours.Factory)
+    factory.process_recorder(), factory.aggregate_recorder("snapshots")
+    assert {"application.events", "application.snapshots", "application.tracking"} <= set(factory.log.topics())
+    factory.close()
