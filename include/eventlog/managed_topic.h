@@ -26,7 +26,7 @@ inline constexpr std::string_view kErasedHeaderPrefix = "el.erased";
 // lost records. The record after the gap has this header, and neither a key nor a value. Its header
 // kPositionHeader has the offset after which the gap begins, in decimal, unless that is -1.
 inline constexpr Header kRestoredHeader = {"@restored", "gap"};
-inline constexpr std::string_view kPositionHeader = "el.position";
+inline constexpr std::string_view kPositionHeader = "el.position";  // see kRestoredHeader
 
 // Selects the records that have all of these indexed headers. A Header with an empty name stands
 // for the record's key. An empty selector selects every record. It consists of views.

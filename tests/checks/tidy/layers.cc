@@ -68,7 +68,8 @@ constexpr Layer kLayers[] = {
     {"kafka/control", 17},
     {"kafka/fixtures", 17},
     {"kafka", 18},
-    {"wasm", 19, "base io engine net kafka/request kafka/security kafka/topics"},
+    {"wasm", 19,
+     "base io engine net kafka/console kafka/http kafka/request kafka/security kafka/topics"},
     {"cli/mirror", 19, "base cli"},
     {"cli", 18,
      "base io format backup group inspect catalog multiprocess net text pipeline kafka/console "

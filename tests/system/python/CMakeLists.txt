@@ -23,7 +23,8 @@ foreach(python IN LISTS EVENTLOG_PYTHON)
   foreach(file IN LISTS files)
     # The slowest files run with the further Pythons only in `./dev test -C torture`.
     set(configurations "")
-    if(file MATCHES "^test_(django|eventsourcing|examples|kills|pages)" AND NOT python STREQUAL first)
+    if(file MATCHES "^test_(django|eventsourcing|examples|kills|pages)" AND
+       NOT python STREQUAL first)
       set(configurations CONFIGURATIONS torture)
     endif()
     add_test(NAME "python ${version}: ${file}" ${configurations}
