@@ -71,7 +71,7 @@ struct AggregateOptions {
   // ignored, so change it whenever the members or Apply change. Required with snapshot_every.
   std::string snapshot_format = {};
   // How many states of recently used streams are kept in memory, so that a command applies only
-  // the events that were appended since. Default 1,000; 0 or more.
+  // the events that were appended since. Default 1000; 0 or more.
   std::size_t cached_states = 1000;
   // True: a load skips events whose type State::Event lacks. Default false: it fails. An unknown
   // version of a known type is always an error.
@@ -86,8 +86,8 @@ struct CommandOptions {
   // The metadata of each new event, such as a kCorrelationId or the result of CausedBy.
   Headers metadata = {};
   // The command fails with Aborted (kConflict), and is not retried, unless the stream has this
-  // version. ActualOffset is the actual version. Default: not checked.
-  int64_t expected_version = kAnyVersion;
+  // version. ActualOffset is the actual version. Not set: not checked.
+  std::optional<int64_t> expected_version = {};
 };
 
 // Loads and changes the aggregates of one type, each of which is a stream. State is as for
@@ -174,8 +174,8 @@ class Aggregates {
       int64_t version = kNoStream;
       const auto state = Get(command, stream, &version);
       if (!state.ok()) return state.status();
-      absl::Status status =
-          event_store_internal::CheckStreamVersion(stream, version, options.expected_version);
+      absl::Status status = event_store_internal::CheckStreamVersion(
+          stream, version, options.expected_version.value_or(kAnyVersion));
       if (!status.ok()) return status;
       const Decision decision = decide(**state);
       if (!decision.ok()) return decision.status();

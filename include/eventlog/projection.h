@@ -17,15 +17,15 @@ namespace event_store_internal {
 class ProjectionRunner;
 }  // namespace event_store_internal
 
+// What happens to an event that a projection rejects with InvalidArgument, as DecodeEvent does.
+enum class OnRejection {
+  kRetry,  // it is retried like after any other error, for example until a deployment
+  kStop,   // the projection stops
+  kSkip,   // it is left out, and reported in `dead_letter_topic`
+};
+
 // Options of Projection::Start.
 struct ProjectionOptions {
-  // What happens to an event that `apply` rejects with InvalidArgument, as DecodeEvent does.
-  enum class OnRejection {
-    kRetry,  // it is retried like after any other error, for example until a deployment
-    kStop,   // the projection stops
-    kSkip,   // it is left out, and reported in `dead_letter_topic`
-  };
-
   // The name of the checkpoint, as in SubscriptionOptions. Empty: the view is in memory, so each
   // start begins with the first event. Required with `database`.
   std::string name = {};
@@ -40,7 +40,7 @@ struct ProjectionOptions {
   std::function<absl::Status(const Erasure& erasure, WriteBatch& batch)> erase = {};
   // Stores the checkpoint in the transactions that update the view. Default: the log stores it.
   std::shared_ptr<ViewDatabase> database = {};
-  // Default kRetry.
+  // What happens if `apply` returns InvalidArgument. Default kRetry.
   OnRejection on_rejection = OnRejection::kRetry;
   // Receives a record for each skipped event, with the position and the reason in the headers of
   // DeadLetter. It has none of the event's data, which no erasure would reach. Default: none.

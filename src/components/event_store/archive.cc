@@ -101,6 +101,9 @@ absl::Status StoreImporter::Add(const ArchiveEntry& entry) {
     record = CommandRecord(command->id, command->result.value_or(end()));
   } else {
     EVENTLOG_ASSIGN_OR_RETURN(record, NoticeOf(std::get<Erasure>(entry.content)));
+    // Otherwise, opening the store during the import would finish it, which appends records.
+    const absl::Time deadline = store_->clock()->Now() + absl::Hours(24);
+    record.headers.Add(kDeadlineHeader, std::to_string(absl::ToUnixMillis(deadline)));
   }
   if (entry.time.has_value()) record.timestamp = *entry.time;
   return Append(std::move(record));

@@ -23,6 +23,7 @@ std::string VersionText(int64_t version) {
 }  // namespace
 
 absl::Status CheckStreamVersion(std::string_view stream, int64_t version, int64_t expected) {
+  EVENTLOG_RETURN_IF_ERROR(CheckAtLeast("expected_version", expected, kAnyVersion));
   if (expected == kAnyVersion || version == expected) return absl::OkStatus();
   return Conflict(fmt::format("stream {} has {}, but the append expected {}", Quoted(stream),
                               VersionText(version), VersionText(expected)),

@@ -44,7 +44,7 @@ class ProjectionRunner {
   ProjectionRunner(const ProjectionRunner&) = delete;
   ProjectionRunner& operator=(const ProjectionRunner&) = delete;
 
-  absl::Status Start() {
+  absl::Status Start() EVENTLOG_LOCKS(mutex_) {
     const absl::Status joined = Join().status();
     if (!joined.ok() && StateAfter(joined) != State::kStandby) return joined;
     Report(joined.ok() ? State::kRunning : State::kStandby, joined);

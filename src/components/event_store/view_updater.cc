@@ -102,7 +102,6 @@ void ViewUpdater::AddDeadLetter(const EventView& event, const absl::Status& why,
 }
 
 void ViewUpdater::HandleFailure(const EventView& event, Progress* progress) {
-  using OnRejection = ProjectionOptions::OnRejection;
   const absl::Status error = std::exchange(progress->handler_error, {});
   const EventView& first = *std::find_if(page_.begin(), &event, [&event](const EventView& each) {
     return each.commit_position() == event.commit_position();

@@ -23,6 +23,7 @@
 #include "eventlog/kafka_server.h"
 #include "eventlog/mysql_source.h"
 #include "eventlog/postgres_outbox.h"
+#include "eventlog/projection.h"
 #include "eventlog/replica.h"
 #include "eventlog/s3_sink.h"
 #include "eventlog/sqlite_outbox.h"
@@ -160,6 +161,13 @@ absl::Status Use(const EventStoreOptions& options) {
 absl::Status Use(const SubscriptionOptions& options) {
   Log log = NewLog();
   return EventStore::Open(log, "events")->Subscribe(options).status();
+}
+absl::Status Use(ProjectionOptions options) {
+  Log log = NewLog();
+  options.apply = [](const EventView& /*event*/, WriteBatch& /*batch*/) {
+    return absl::OkStatus();
+  };
+  return Projection::Start(*EventStore::Open(log, "events"), std::move(options)).status();
 }
 struct Ticked {
   static constexpr std::string_view kType = "Ticked";
@@ -302,6 +310,8 @@ std::vector<NumericOption> NumericOptions() {
       MakeNumericOption("EventStoreOptions::retry_timeout", &EventStoreOptions::retry_timeout),
       MakeNumericOption("SubscriptionOptions::max_poll_events",
                         &SubscriptionOptions::max_poll_events),
+      MakeNumericOption("ProjectionOptions::retry_backoff", &ProjectionOptions::retry_backoff),
+      MakeNumericOption("ProjectionOptions::max_poll_events", &ProjectionOptions::max_poll_events),
       MakeNumericOption("AggregateOptions::snapshot_every", &AggregateOptions::snapshot_every),
       MakeNumericOption("StateStoreOptions::retention", &StateStoreOptions::retention),
       MakeNumericOption("StreamsOptions::num_stream_threads", &StreamsOptions::num_stream_threads),

@@ -301,7 +301,8 @@ TEST_CASE("a read in a read-only log outlasts erasures of other events, but not 
   OpenStore reader({.directory = directory.path(), .open_mode = OpenMode::kReadOnly});
   const auto erase = [&](const Erasure& erasure) {
     const int64_t notice = Must(writer.store.Erase(erasure));
-    while (Must(reader.Other().Describe()).head <= notice) Must(reader.log.RunMaintenance());
+    const auto describe = [&] { return reader.store.Describe(); };
+    while (Must(Concurrently(describe)).head <= notice) Must(reader.log.RunMaintenance());
   };
   const Erasure last =
       GENERATE(Erasure{.tag = "other"}, Erasure{.tag = "t"}, Erasure{.stream = "b"});

@@ -46,7 +46,7 @@ TEST_CASE("hidden events stay on disk until their deadline, and are then reporte
       absl::IsInvalidArgument(open.store.Hide({{.tag = "t"}}, absl::InfiniteDuration()).status()));
 }
 
-TEST_CASE("hundreds of waiting erasures hide exactly the earlier events", "[not-leader]") {
+TEST_CASE("hundreds of waiting erasures hide exactly the earlier events", "[once]") {
   const OpenStore open;
   Texts expected;
   for (int i = 0; i < 300; ++i) {

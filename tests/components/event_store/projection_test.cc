@@ -11,7 +11,6 @@ namespace eventlog::test {
 namespace {
 
 using ViewState = ProjectionDescription::State;
-using OnRejection = ProjectionOptions::OnRejection;
 constexpr absl::Duration kPatience = absl::Minutes(1);
 
 // Copies the data of events to the topic "view". It rejects "bad", and fails "flaky" twice.

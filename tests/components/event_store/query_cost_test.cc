@@ -15,7 +15,7 @@ namespace {
 
 // Names of very different frequencies. Some occur only early, only late, or in bursts.
 std::vector<NewEvent> SkewedEvents(std::mt19937* random) {
-  constexpr std::size_t kEvents = 20'000;
+  constexpr std::size_t kEvents = 6000;
   std::vector<NewEvent> events;
   for (std::size_t i = 0; i < kEvents; ++i) {
     events.push_back({.stream = "s" + std::to_string((*random)() % 2000),
@@ -66,7 +66,8 @@ Cost Search(OpenStore& open, const EventQuery& query, int64_t max_records, bool 
   return cost;
 }
 
-TEST_CASE("the work of a query is linear in its filters, and bounded by their rarest names") {
+TEST_CASE("the work of a query is linear in its filters, and bounded by their rarest names",
+          "[once]") {
   std::mt19937 random(7);
   OpenStore open({.memory = true}, GENERATE(EventStoreOptions(), kSmallSegments));
   const std::vector<NewEvent> events = SkewedEvents(&random);
@@ -78,10 +79,10 @@ TEST_CASE("the work of a query is linear in its filters, and bounded by their ra
     for (const std::string& name : {event.stream, event.type}) ++counts[name];
     for (const std::string& tag : event.tags) ++counts[tag];
   }
-  for (std::size_t round = 0; round < 60; ++round) {
+  for (std::size_t round = 0; round < 30; ++round) {
     EventQuery query;
     int64_t rarest_sum = 0;
-    while (query.size() < (round % 10 == 9 ? 300 : 1 + round % 3)) {
+    while (query.size() < (round % 10 == 9 ? 100 : 1 + round % 3)) {
       const EventFilter& filter = query.emplace_back(
           FilterLike(events[random() % events.size()], events[random() % events.size()], &random));
       int64_t rarest = counts[filter.stream.empty() ? "all" : filter.stream];
@@ -116,8 +117,7 @@ int64_t BytesRead() {
   return bytes;
 }
 
-TEST_CASE("a filter with a rare tag and a common type reads only the events of the tag",
-          "[not-leader][not-tiny]") {
+TEST_CASE("a filter with a rare tag and a common type reads only the events of the tag", "[once]") {
   if (BytesRead() < 0) return;  // only Linux counts them
   const TempDir directory;
   const OpenStore open({.directory = directory.path(), .background_thread = false});

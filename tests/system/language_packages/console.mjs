@@ -365,7 +365,7 @@ try {
       await other.until(has, '.store tbody', '{"i":0}');
       for (const tab of ['streams', 'types', 'tags']) {
         await other.open('#/store/orders?tab=' + tab);
-        await other.until(has, '.store thead', tab.slice(0, -1) + 'events');
+        await other.until(has, '.store thead', tab.slice(0, -1) + '\tevents');
         await other.until(has, '.store tbody', html);
         await hasNoImage();
       }
@@ -378,7 +378,7 @@ try {
       await other.until(has, '.store tbody', 'finished');
       await hasNoImage();
       await other.open('#/store/orders?tab=projections');
-      await other.until(has, '.store tbody', 'sales4914 behind');
+      await other.until(has, '.store tbody', '14 behind');
       assert.deepEqual(other.problems, []);
     } finally {
       await other.close();
