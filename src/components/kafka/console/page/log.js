@@ -31,8 +31,9 @@ const given = (fields) => new URLSearchParams(Object.entries(fields).filter(([, 
  * @param {AbortSignal} [signal]
  */
 async function ask(what, parameters, body = '', signal = undefined) {
+  const query = String(given(parameters)).replaceAll('+', '%20'); // the server takes a plus sign literally
   // Relative, because a proxy may serve the page under a path prefix.
-  const answer = await fetch('console/' + what + '?' + given(parameters), { method: 'POST', body, signal: signal ?? null });
+  const answer = await fetch('console/' + what + '?' + query, { method: 'POST', body, signal: signal ?? null });
   const json = await answer.json();
   if (!answer.ok) throw new Error(json.error);
   return json;
