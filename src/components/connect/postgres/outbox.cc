@@ -141,14 +141,8 @@ absl::Status CreateIfMissing(std::string_view table,
     return PQgetisnull(found.get(), 0, 0) == 0;
   };
   EVENTLOG_ASSIGN_OR_RETURN(const bool existed, exists());
-  if (existed) {
-    EVENTLOG_ASSIGN_OR_RETURN(const Result columns, run(ForTable(table, kFindTopicColumn)));
-    if (PQntuples(columns.get()) > 0) return absl::OkStatus();
-    return absl::FailedPreconditionError(
-        fmt::format("the table {} exists, but is no eventlog outbox; choose another name", table));
-  }
-  const absl::Status created =
-      run("SET LOCAL client_min_messages = warning; " + PostgresOutboxSchema(table)).status();
+  if (existed) return absl::OkStatus();
+  const absl::Status created = run(PostgresOutboxSchema(table)).status();
   return created.ok() || exists().value_or(false) ? absl::OkStatus() : created;
 }
 
@@ -418,7 +412,12 @@ absl::Status CreatePostgresOutbox(pg_conn* connection, std::string_view table) {
     EVENTLOG_RETURN_IF_ERROR(postgres::StatusOf(connection, result.get()));
     return result;
   };
-  return postgres::CreateIfMissing(table, run);
+  EVENTLOG_RETURN_IF_ERROR(postgres::CreateIfMissing(table, run));
+  EVENTLOG_ASSIGN_OR_RETURN(const postgres::Result columns,
+                            run(postgres::ForTable(table, postgres::kFindTopicColumn)));
+  if (PQntuples(columns.get()) > 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      fmt::format("the table {} exists, but is no eventlog outbox; choose another name", table));
 }
 
 absl::Status AppendToOutbox(pg_conn* connection, std::string_view topic,
