@@ -36,11 +36,11 @@ def configure(sdist: Path, build: Path, *options: str, **environment: str) -> su
     return subprocess.run(command, env=os.environ | environment, capture_output=True, text=True, check=False)
 
 
-def test_the_sdist_builds_the_core_and_no_optional_component(sdist: Path, tmp_path: Path) -> None:
+def test_the_sdist_builds_only_the_libraries_of_the_module(sdist: Path, tmp_path: Path) -> None:
     assert configure(sdist, tmp_path).returncode == 0
     steps = subprocess.check_output(["ninja", "-n"], cwd=tmp_path, text=True).splitlines()
     linked = sorted(step.rpartition("/")[2] for step in steps if "static library" in step)
-    assert linked == ["libeventlog.a", "libeventlog_testing.a"]
+    assert linked == ["libeventlog.a", "libeventlog_event_store.a", "libeventlog_testing.a"]
 
 
 def test_one_error_names_all_missing_packages(sdist: Path, tmp_path: Path) -> None:
@@ -69,7 +69,7 @@ def test_release_wheels_have_the_metadata_and_all_sources(sdist: Path, tmp_path:
         files = {name for name in wheel.namelist() if name.startswith("eventlog/")}
     sources = [path for path in (PACKAGE / "eventlog").rglob("*") if path.suffix in (".py", ".pyi", ".sql", ".typed")]
     assert files == {"eventlog/_core.abi3.so", *(str(path.relative_to(PACKAGE)) for path in sources)}
-    assert metadata.get_all("Provides-Extra") == ["cli", "cron", "django", "opentelemetry"]
+    assert metadata.get_all("Provides-Extra") == ["cli", "cron", "django", "eventsourcing", "opentelemetry"]
     assert all("extra ==" in requirement for requirement in metadata.get_all("Requires-Dist", []))
     assert "Source, https://example.org/eventlog.git" in metadata.get_all("Project-URL", [])
     assert metadata["Maintainer-Email"] == "The owner <owner@example.org>"
