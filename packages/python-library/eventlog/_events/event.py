@@ -66,7 +66,7 @@ def event(
 
     def declare(kind: type) -> type:
         if not isinstance(kind, type) or not json_codec.is_supported(kind):
-            raise TypeError(f"{kind!r} is no dataclass, pydantic model or msgspec struct: put @event above @dataclass")
+            raise TypeError(f"{kind!r} is not a dataclass, pydantic model or msgspec struct: put @event on top")
         names = (check_name(kind.__name__ if name is None else name, "type"), *to_names(renamed_from, "renamed_from"))
         for taken in (_by_name[each].kind for each in names if each in _by_name):
             if (taken.__module__, taken.__qualname__) != (kind.__module__, kind.__qualname__):  # else it is reloaded

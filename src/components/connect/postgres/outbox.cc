@@ -417,7 +417,7 @@ absl::Status CreatePostgresOutbox(pg_conn* connection, std::string_view table) {
                             run(postgres::ForTable(table, postgres::kFindTopicColumn)));
   if (PQntuples(columns.get()) > 0) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      fmt::format("the table {} exists, but is no eventlog outbox; choose another name", table));
+      fmt::format("the table {} is not an eventlog outbox; choose another name", table));
 }
 
 absl::Status AppendToOutbox(pg_conn* connection, std::string_view topic,
