@@ -112,6 +112,14 @@ def test_a_worker_exits_although_a_stuck_task_blocks_a_thread(project: Project) 
     assert code == 1 and "(shop.tasks.hang_in_thread) is still running" in output
 
 
+def test_a_time_limit_does_not_cover_signal_receivers(project: Project, monkeypatch: pytest.MonkeyPatch) -> None:
+    limits = {f"shop.tasks.{name}": {"time_limit": 1, "tries": 1} for name in ("limited", "limited_async")}
+    monkeypatch.setenv("TASK_OPTIONS", json.dumps({"tasks": limits}))
+    ids = project.enqueue("[t.enqueue() for t in (slow_down_signals, limited, limited_async)]")
+    project.manage("eventlog_worker", "--burst")
+    assert project.outcomes(ids) == [[None], ["in time"], ["in time"]]
+
+
 def test_a_result_reports_the_death_of_its_workers(project: Project) -> None:
     ids = project.enqueue("[die.enqueue(2)]")
     for _ in range(2):

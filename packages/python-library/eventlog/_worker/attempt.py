@@ -9,7 +9,7 @@ from contextlib import AbstractAsyncContextManager, AbstractContextManager, null
 from contextvars import ContextVar, copy_context
 from functools import partial
 from types import AsyncGeneratorType, GeneratorType
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias, TypeVar
 
 from eventlog._base import tracing
 from eventlog._base.errors import Reject, logger
@@ -24,6 +24,7 @@ from eventlog._worker.time_limit import TimeLimit
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
 
+_F = TypeVar("_F", bound=Callable[..., object])
 
 Hook: TypeAlias = Callable[[Job], AbstractContextManager[Any] | AbstractAsyncContextManager[Any]]
 """Returns a context manager that encloses one try of the job. An asynchronous one works only for `async def` tasks."""
@@ -164,7 +165,7 @@ class Attempt:
         return self._task.function(*args, **kwargs)
 
     def _call_within_limit(self) -> object:
-        value = self._call() if self.limit is None else self.limit.call(self._call)
+        value = self._call() if self.limit is None or self._task_applies_limit() else self.limit.call(self._call)
         if value is None:
             return None
         if isinstance(value, GeneratorType | AsyncGeneratorType):  # it has not started yet
@@ -182,7 +183,10 @@ class Attempt:
             error = None  # the exception refers to this frame
 
     async def _await(self, value: Any) -> object:
-        return await (value if self.limit is None else self.limit.wait_for(value))
+        return await (value if self.limit is None or self._task_applies_limit() else self.limit.wait_for(value))
+
+    def _task_applies_limit(self) -> bool:
+        return self._task is not None and getattr(self._task.function, "applies_time_limit", False) is True
 
     async def _catch(self, value: Awaitable[object]) -> tuple[object, BaseException | None]:
         try:
@@ -192,6 +196,19 @@ class Attempt:
 
 
 _running_attempt: ContextVar[Attempt] = ContextVar("eventlog.attempt")
+
+
+def applies_time_limit(function: _F) -> _F:
+    """Marks a function that wraps a task, and that applies `restarted_time_limit()` to the task alone."""
+    function.__dict__["applies_time_limit"] = True
+    return function
+
+
+def restarted_time_limit() -> TimeLimit | None:
+    """Returns the limit of the current try, counted from now, or None if it has none."""
+    if (limit := _running_attempt.get().limit) is not None:
+        limit.restart()
+    return limit
 
 
 def is_last_failure(error: BaseException) -> bool:

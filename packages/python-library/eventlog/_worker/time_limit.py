@@ -25,6 +25,9 @@ class TimeLimit:
         self._lock = threading.Lock()
         self._thread: int | None = None  # the thread to interrupt
 
+    def restart(self) -> None:
+        self.deadline = monotonic() + self._seconds
+
     def call(self, function: Callable[[], object]) -> object:
         """Calls the function, in which `enforce` can raise `TimeLimitExceeded`."""
         if has_greenlets():

@@ -4,6 +4,7 @@ import json
 from asyncio import CancelledError
 from collections.abc import Callable
 from datetime import datetime, timedelta
+from functools import partial
 from inspect import iscoroutinefunction
 from typing import Any, NamedTuple
 
@@ -12,7 +13,7 @@ from django.utils import timezone
 
 import eventlog
 from eventlog._jobs.job_ref import stored_id_of
-from eventlog._worker.attempt import is_last_failure
+from eventlog._worker.attempt import applies_time_limit, is_last_failure, restarted_time_limit
 from eventlog.django import TaskAborted
 from eventlog.django._attempts import Attempts, to_task_error
 from eventlog.django._call_options import CallOptions
@@ -47,7 +48,7 @@ class _UnstorableResult(eventlog.Reject):
 
 
 class Runner:
-    """Runs one task on one queue."""
+    """Runs one task on one queue. The time limit covers only the task, not its signals or its bookkeeping."""
 
     def __init__(self, task: "Task[..., Any]", queue: eventlog.Queue, attempts: Attempts, worker: Worker) -> None:
         self.task = task
@@ -60,11 +61,13 @@ class Runner:
         """The function to register as the queue's task."""
         return self._run_async if iscoroutinefunction(self.task.func) else self._run
 
+    @applies_time_limit
     def _run(self, /, *args: Any, **kwargs: Any) -> object:
         try:
             result = self._start(args, kwargs)
             try:
-                value = _to_stored(self._call(result))
+                limit = restarted_time_limit()
+                value = _to_stored(self._call(result) if limit is None else limit.call(partial(self._call, result)))
                 self._worker.connections.check_no_transaction()
             except BaseException as error:
                 self._fail(result, error)
@@ -74,13 +77,15 @@ class Runner:
         finally:
             self._worker.end_job(False)
 
+    @applies_time_limit
     async def _run_async(self, /, *args: Any, **kwargs: Any) -> object:
         # As for a request under ASGI, all synchronous code of the job runs on one thread of its own.
         async with ThreadSensitiveContext():
             try:
                 result = await sync_to_async(self._start)(args, kwargs)
                 try:
-                    value = _to_stored(await self._call(result))
+                    limit, call = restarted_time_limit(), self._call(result)
+                    value = _to_stored(await (call if limit is None else limit.wait_for(call)))
                     await sync_to_async(self._worker.connections.check_no_transaction)()
                 except BaseException as error:
                     await sync_to_async(self._fail)(result, error)

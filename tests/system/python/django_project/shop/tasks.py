@@ -2,6 +2,7 @@ import asyncio
 import os
 import signal
 import threading
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -10,7 +11,7 @@ from asgiref.sync import sync_to_async
 from django.db import connection, transaction
 
 import eventlog
-from shop.framework import tasks
+from shop.framework import signals, tasks
 
 calls: list[object] = []
 
@@ -78,7 +79,28 @@ def hang() -> None:
 
 @tasks.task
 async def hang_in_thread() -> None:
-    await sync_to_async(hang.func)()
+    await asyncio.shield(sync_to_async(hang.func)())  # the thread starts even if the limit expires first
+
+
+def slow_receiver(**_: object) -> None:
+    time.sleep(1.2)  # longer than the time limit of the two following tasks
+
+
+@tasks.task
+def slow_down_signals() -> None:
+    signals.task_started.connect(slow_receiver)
+    signals.task_finished.connect(slow_receiver)
+
+
+@tasks.task
+def limited() -> str:
+    return "in time"
+
+
+@tasks.task
+async def limited_async() -> str:
+    await asyncio.sleep(0)
+    return "in time"
 
 
 @tasks.task
