@@ -2,18 +2,12 @@
 #include "absl/time/clock.h"
 #include "components/continuous_backup/shipped_log.h"
 #include "eventlog/testing/fault_file_system.h"
+#include "support/eventually.h"
 
 namespace eventlog::test {
 namespace {
 
 using State = ContinuousBackupDescription::State;
-
-template <typename Condition>
-bool Eventually(Condition holds) {
-  const absl::Time end = absl::Now() + absl::Minutes(1);
-  while (!holds() && absl::Now() < end) absl::SleepFor(absl::Milliseconds(2));
-  return holds();
-}
 
 TEST_CASE_METHOD(ShippedLog,
                  "a backup is behind while its store fails, and then catches up by itself",

@@ -13,6 +13,7 @@
 #include "components/kafka/console_page.h"
 #include "eventlog/log.h"
 #include "support/catch.h"
+#include "support/eventually.h"
 #include "support/socket.h"
 #include "support/temp_dir.h"
 
@@ -58,16 +59,6 @@ class RunningConsole {
   int output_ = -1;
   std::string address_;
 };
-
-// Polls until the condition holds or times out. The console sees other processes' writes with a
-// delay.
-bool Eventually(absl::FunctionRef<bool()> condition) {
-  for (const absl::Time end = absl::Now() + absl::Seconds(30); absl::Now() < end;) {
-    if (condition()) return true;
-    absl::SleepFor(absl::Milliseconds(5));
-  }
-  return false;
-}
 
 }  // namespace
 

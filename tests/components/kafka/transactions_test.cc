@@ -17,6 +17,7 @@
 #include "kafka/protocol/group_messages.h"
 #include "kafka/protocol/transaction_messages.h"
 #include "support/catch.h"
+#include "support/eventually.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::kafka {
@@ -239,11 +240,10 @@ TEST_CASE("a read-only log sees only committed transactions with read_committed"
   CHECK(producer.End(/*commits=*/true) == ErrorCode::kNone);
   REQUIRE(topic.Append({.value = "plain"}).ok());
   CHECK(producer.Send("t", "open") == ErrorCode::kNone);
-  for (const absl::Time end = absl::Now() + absl::Seconds(30);
-       committed() != "good plain " && absl::Now() < end;) {
-  }
+  // A read-only log sees a record a few milliseconds after it is acknowledged.
+  CHECK(test::Eventually(
+      [&] { return committed() == "good plain " && All(&reader) == "bad good plain open "; }));
   CHECK(committed() == "good plain ");
-  CHECK(All(&reader) == "bad good plain open ");
 }
 
 TEST_CASE("a transaction's offsets are committed only if the transaction commits",

@@ -21,6 +21,7 @@
 #include "eventlog/status_macros.h"
 #include "multiprocess/open_shared.h"
 #include "support/catch.h"
+#include "support/eventually.h"
 #include "support/lab/shared_memory.h"
 #include "support/worlds.h"
 
@@ -30,16 +31,6 @@ using Times = internal::multiprocess::Times;
 using Values = std::vector<std::string>;
 
 inline constexpr absl::Duration kLong = absl::Seconds(60);  // timeout for expected events
-
-template <typename Condition>
-bool Eventually(Condition holds) {
-  const absl::Time end = absl::Now() + kLong;
-  while (!holds()) {
-    if (absl::Now() > end) return false;
-    absl::SleepFor(absl::Milliseconds(1));
-  }
-  return true;
-}
 
 inline void Must(const absl::Status& status) { REQUIRE(status.ToString() == "OK"); }
 template <typename T>
