@@ -1,14 +1,16 @@
 # mypy: allow-untyped-defs, allow-untyped-calls, allow-incomplete-defs
-"""Tests of the event store, in one process."""
+"""Tests of the event store. event_store_faults.py has those with several workers."""
 
 import asyncio
 import enum
 import sqlite3
+import sys
 import threading
 from contextlib import closing
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
+from importlib.util import find_spec
 from pathlib import Path
 from uuid import UUID, uuid4
 
@@ -18,7 +20,7 @@ import pytest
 import eventlog
 from databases import Database
 from eventlog import Erasure, Filter, RawEvent
-from processes import LONG, eventually
+from processes import LONG, Processes, eventually
 
 
 @eventlog.event(tags=lambda e: [f"customer:{e.customer}"])
@@ -290,3 +292,51 @@ def test_a_projection_retries_errors_and_skips_rejections(store: eventlog.EventS
         store.erase(stream="other")
         eventually(lambda: "pass erase=" in str(projection.error))
     assert database.sql("SELECT cents FROM moves ORDER BY 1") == [(0,), (1,), (2,), (4,)]
+
+
+COUNTERS = """
+        import dataclasses, warnings
+        @eventlog.event
+        @dataclasses.dataclass
+        class Counted:
+            number: int
+        log = eventlog.open(sys.argv[1])
+        store = log.event_store('s')
+        counters = store.aggregates('counter', int, lambda count, e: count + 1)
+"""
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="needs fork")
+def test_a_forked_child_uses_the_store_but_not_its_subscriptions(processes: Processes) -> None:
+    parent = processes.start(f"""{COUNTERS}
+        warnings.simplefilter('ignore', DeprecationWarning)  # about forking with threads
+        counters.execute(1, Counted)
+        events = store.subscribe('g', timeout=0)
+        if os.fork() == 0:
+            try:
+                list(events)
+            except eventlog.Error as error:
+                print(error.reason)
+            counters.execute(1, Counted)
+            sys.exit()
+        os.wait()
+        counters.execute(1, Counted)
+        print(*(e.data.number for e in events))
+        """)
+    assert parent.finish() == (0, "FORKED\n0 1 2\n")
+
+
+@pytest.mark.skipif(not find_spec("gevent"), reason="gevent is not installed")
+def test_greenlets_run_commands_that_yield_beside_a_subscription(directory: Path, processes: Processes) -> None:
+    code = f"""if True:
+        from gevent import joinall, monkey, spawn; monkey.patch_all()
+        import itertools, sys, time, eventlog
+        {COUNTERS}
+        def count(current):
+            time.sleep(0.001)
+            return Counted(current)
+        reader = spawn(lambda: [e.data.number for e in itertools.islice(store.subscribe('g'), 20)])
+        joinall([spawn(counters.execute, 1, count) for _ in range(20)], raise_error=True)
+        print(reader.get() == list(range(20)), counters.load(1))
+        """
+    assert processes.run(sys.executable, "-c", code, directory).finish() == (0, "True 20\n")

@@ -115,6 +115,8 @@ WAITS = [
     "next(log.read('t', until=None, start='end'))",
     "next(iter(log.queue('t', group='idle')))",
     "eventlog.open(directory, shared=False, timeout=1000)",
+    "list(store.subscribe(None))",
+    "store.wait_for('view', 0)",
 ]
 WAITS_FOR_OWNER = [
     "topic.append('x')",
@@ -122,6 +124,8 @@ WAITS_FOR_OWNER = [
     "log.consumer('new', 't')",
     "with consumer: list(consumer)",
     "job.done()",
+    "store.execute(lambda tx: tx.append(eventlog.RawEvent('T', b'')))",
+    "store.subscribe('new')",
     "eventlog.open(directory, timeout=1000)",
 ]
 
@@ -132,7 +136,7 @@ def test_ctrl_c_interrupts_a_wait(processes: Processes, wait: str) -> None:
     guest = processes.start(f"""
         signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
         with eventlog.open(directory) as log:
-            topic, jobs = log.topic('t'), log.queue('t', group='idle')
+            topic, jobs, store = log.topic('t'), log.queue('t', group='idle'), log.event_store('s')
             topic.append('x')
             consumer, job = log.consumer('g', 't'), next(iter(jobs))
             print('ready')
@@ -152,16 +156,22 @@ def test_ctrl_c_interrupts_a_wait(processes: Processes, wait: str) -> None:
     assert "has not responded" not in output  # as after 30 s
 
 
-@pytest.mark.parametrize("closed", ["log", "consumer"])
+@pytest.mark.parametrize(
+    ("reader", "closed"),
+    [("log.consumer('g', 't')", "log"), ("log.consumer('g', 't')", "reader"), ("store.subscribe('g')", "reader")],
+)
 @pytest.mark.parametrize("is_owner_stopped", [False, True])
-def test_signal_handler_closes_a_waiting_reader(processes: Processes, closed: str, is_owner_stopped: bool) -> None:
+def test_signal_handler_closes_a_waiting_reader(
+    processes: Processes, reader: str, closed: str, is_owner_stopped: bool
+) -> None:
     owner = processes.start_owner()
     guest = processes.start(f"""
         log = eventlog.open(directory)
         log.topic('t').append('x')
-        consumer = log.consumer('g', 't')
+        (store := log.event_store('s')).append(eventlog.RawEvent('T', b''))
+        reader = {reader}
         signal.signal(signal.SIGALRM, lambda *_: ({closed}.close(), print('closed')))
-        for record in consumer:
+        for record in reader:
             if {is_owner_stopped}:
                 os.kill({owner.pid}, signal.SIGSTOP)
             signal.setitimer(signal.ITIMER_REAL, 0.2)

@@ -2,23 +2,21 @@
 
 from __future__ import annotations
 
-import threading
 import time
 from collections.abc import AsyncIterator, Callable, Generator, Iterator
 from contextlib import closing, nullcontext, suppress
-from functools import partial
 from types import TracebackType
 from typing import Any, Generic, NamedTuple, TypeAlias, TypeVar
 
 from eventlog import _core
 from eventlog._base.errors import Closed, Error, closed, logger
-from eventlog._base.reader import Reader
-from eventlog._base.waiting import CLOSE_TIMEOUT, WaitLimit, in_event_loop, in_thread, monotonic, wait, wait_async
+from eventlog._base.waiting import in_event_loop, in_thread, monotonic, wait, wait_async
 from eventlog._connect.database import dialect_of
 from eventlog._connect.transactions import ConnectionTransactions
 from eventlog._events.checkpoints import Checkpoint, Moved
 from eventlog._events.event import Erasure, Query, Recorded, to_erasure, to_recorded
 from eventlog._events.store_state import StoreState
+from eventlog._topics.closable_reader import ClosableReader
 
 _T_co = TypeVar("_T_co", covariant=True)
 
@@ -48,7 +46,7 @@ class _Wait(NamedTuple):
 _Steps: TypeAlias = Generator[Recorded[Any] | _Wait | Callable[[], None], None, None]
 
 
-class Subscription(Reader, Generic[_T_co]):
+class Subscription(ClosableReader[_core.Subscription], Generic[_T_co]):
     """Iterates over the stored events, and then over new ones. Returned by `EventStore.subscribe`.
 
     An event is done when the loop requests the next one. After a `break`, an exception or a crash, the next loop starts
@@ -57,24 +55,21 @@ class Subscription(Reader, Generic[_T_co]):
     """
 
     def __init__(self, store: StoreState, settings: Settings) -> None:
+        super().__init__(store.log.session, "subscription")
         self._store = store
         self._settings = settings
-        self._session = store.log.session
         self._view: Checkpoint | None = None
         if settings.connection is not None:
             is_sqlite = dialect_of(settings.connection) == "sqlite"
             self._transactions = ConnectionTransactions(settings.connection, is_sqlite=is_sqlite)
             self._view = Checkpoint(self._transactions, settings.name or "")
         self._commits = settings.name is not None and not (store.log.is_read_only and self._view is not None)
-        self._native: _core.Subscription | None = None
         self._done: int | None = None  # the checkpoint, once it is known
         self._page: tuple[list[_core.StoredEvent], int] = [], -1
         self._fd = -1
         self._has_joined = False
         self._steps: _Steps | None = None
         self._is_looping = False
-        self._is_closed = False
-        self._lock = threading.RLock()  # guards `_native`; reentrant because a signal handler may close
         self._session.add_reader(self)
         if not in_event_loop():
             self._join()
@@ -107,27 +102,10 @@ class Subscription(Reader, Generic[_T_co]):
         """The position up to which all matching events are done. None until it has started."""
         return self._done
 
-    def close(self) -> None:
-        """Commits the done events, releases the name, and ends the loop, even in another thread."""
-        if self._session.is_forked():
-            return
-        self._is_closed = True
-        if not self._lock.acquire(timeout=CLOSE_TIMEOUT):
-            return
-        try:
-            native, self._native = self._native, None
-            if native is not None:
-                with closing(native):
-                    self._commit_at_close(native)
-        finally:
-            self._lock.release()
-
-    def _commit_at_close(self, native: _core.Subscription) -> None:
+    def _commit_done(self, native: _core.Subscription) -> None:
         if self._commits and self._done is not None:
-            limit = WaitLimit()
-            limit.shorten()
             try:
-                limit.run(partial(native.commit, self._done))
+                native.commit(self._done)
             except Error as error:
                 if error.reason != "LOG_TRUNCATED":  # the loop has raised that
                     logger.warning("%s could not commit its checkpoint: %s", self._settings.name, error)
@@ -213,9 +191,7 @@ class Subscription(Reader, Generic[_T_co]):
 
     def _join(self) -> None:
         settings = self._settings
-        with self._lock:
-            if self._is_closed:
-                return
+        with self._using_native():
             name = settings.name if self._commits else None
             try:
                 self._native = _core.Subscription(self._store.native, name or "", settings.query, settings.page_size)
@@ -233,7 +209,7 @@ class Subscription(Reader, Generic[_T_co]):
 
     def _fetch(self) -> None:
         """Commits the done events, and reads the next page."""
-        with self._lock:
+        with self._using_native():
             native, done = self._native, self._done
             if native is None or done is None:
                 return

@@ -11,14 +11,14 @@ from typing import Self
 from eventlog import _core
 from eventlog._base.arguments import Place, to_place
 from eventlog._base.errors import Closed, Error, closed, logger
-from eventlog._base.reader import Reader
 from eventlog._base.time import Duration, to_timeout
-from eventlog._base.waiting import CLOSE_TIMEOUT, WaitLimit, in_event_loop, in_thread, monotonic, wait, wait_async
+from eventlog._base.waiting import in_event_loop, in_thread, monotonic, wait, wait_async
 from eventlog._core import Record
+from eventlog._topics.closable_reader import ClosableReader
 from eventlog._topics.log_state import LogState
 
 
-class Consumer(Reader):
+class Consumer(ClosableReader[_core.Consumer]):
     """An iterator over records, for `for` or `async for`. Returned by `Log.consumer` and `Log.read`.
 
     A record is done when the loop requests the next one. Done records are committed before the loop waits or fetches
@@ -32,20 +32,16 @@ class Consumer(Reader):
     def __init__(
         self, log: LogState, group: str | None, open_native: Callable[[], _core.Consumer], timeout: float
     ) -> None:
+        super().__init__(log.session, "consumer")
         self._log = log  # keeps the log open
-        self._session = log.session
         self._group = group
         self._open_native = open_native
-        self._native: _core.Consumer | None = None
         self._timeout = timeout
         self._batch: list[Record] = []
         self._next = 0  # index of the next record in the batch
         self._done = 0  # number of done records in the batch
         self._user: int | None = None  # the thread that is currently consuming
         self._async_loops = 0  # number of async loops started
-        self._lock = threading.RLock()  # guards `_native`; reentrant because a signal handler may close
-        self._is_in_call = False
-        self._is_closed = False
         self._session.add_reader(self)
         # Joining a group may wait for another process, which must not block an event loop.
         if group is None or not in_event_loop():
@@ -118,22 +114,6 @@ class Consumer(Reader):
         with self._call() as native:
             return native.fileno()
 
-    def close(self) -> None:
-        """Commits the done records, leaves the group, and ends the loop, even in another thread."""
-        if self._session.is_forked():
-            return
-        self._is_closed = True
-        # A call that is in progress finishes the close when it returns.
-        if not self._lock.acquire(timeout=CLOSE_TIMEOUT):
-            return
-        try:
-            native = None if self._is_in_call else self._native
-            if native is not None:
-                self._native = None
-                self._leave(native)
-        finally:
-            self._lock.release()
-
     @contextmanager
     def _exclusive_use(self) -> Iterator[None]:
         """Excludes other threads: with two consuming threads, one would commit the other's unfinished records."""
@@ -153,21 +133,10 @@ class Consumer(Reader):
 
     @contextmanager
     def _call(self) -> Iterator[_core.Consumer]:
-        self._session.check_not_forked()
-        with self._lock:
-            if self._is_closed:
-                raise closed("consumer")
-            if self._is_in_call:
-                raise RuntimeError("a signal handler that interrupts a consumer call may only close the consumer")
-            try:
-                self._is_in_call = True
-                if self._native is None:
-                    self._native = self._open_native()
-                yield self._native
-            finally:
-                self._is_in_call = False
-                if self._is_closed:
-                    self.close()
+        with self._using_native():
+            if self._native is None:
+                self._native = self._open_native()
+            yield self._native
 
     def _open(self) -> None:
         with self._call():
@@ -234,14 +203,6 @@ class Consumer(Reader):
             if error.reason != "GROUP_ACTIVE" and not (self._is_closed and error.reason in ("TIMED_OUT", "CLOSED")):
                 raise
             logger.warning("commit failed, so group %s will receive some records again: %s", self._group, error)
-
-    def _leave(self, native: _core.Consumer) -> None:
-        limit = WaitLimit()
-        limit.shorten()
-        try:
-            limit.run(partial(self._commit_done, native))
-        finally:
-            native.close()
 
 
 class _AsyncLoop(AsyncIterator[Record]):
