@@ -3,7 +3,12 @@
 set(environment PYTHONPATH=${PROJECT_BINARY_DIR}/python PYTHONDONTWRITEBYTECODE=
   PYTHONPYCACHEPREFIX=${CMAKE_CURRENT_BINARY_DIR}/bytecode)
 if(TARGET eventlog_tool AND TARGET eventlog_pipeline AND EVENTLOG_BUILD_KAFKA)
-  list(APPEND environment EVENTLOG_CLI=$<TARGET_FILE:eventlog_tool>)
+  find_package(nlohmann_json REQUIRED)
+  add_executable(json_peer json_peer.cc)
+  target_link_libraries(json_peer PRIVATE
+    eventlog::event_store nlohmann_json::nlohmann_json eventlog_compile)
+  list(APPEND environment EVENTLOG_CLI=$<TARGET_FILE:eventlog_tool>
+    EVENTLOG_JSON_PEER=$<TARGET_FILE:json_peer>)
 endif()
 if(EVENTLOG_SANITIZE STREQUAL "address")
   # Python is not instrumented, and never frees some of its memory.

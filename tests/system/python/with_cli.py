@@ -1,10 +1,12 @@
-"""Tests of the module together with the CLI, which contains the C++ connectors."""
+"""Tests of the module together with C++ programs: the CLI, which contains the connectors, and json_peer.cc."""
 
 import json
+import os
 import re
 import shutil
 import signal
 import subprocess
+from dataclasses import dataclass, replace
 from pathlib import Path
 from urllib.request import Request, urlopen
 
@@ -142,3 +144,23 @@ def test_the_documented_buffer_survives_an_outage_of_the_cluster(
         assert buffer.wait() and start_cluster().line() and processes.run(*serve, cwd=tmp_path).line()
         eventually(lambda: len(received()) >= 5000)
         assert received() == list(range(5000))
+
+
+@eventlog.event(version=2)
+@dataclass(frozen=True)
+class Priced:
+    name: str
+    cents: int
+    weight: float
+    is_new: bool
+    sizes: dict[str, list[int]]
+
+
+@pytest.mark.usefixtures("cli")
+def test_cpp_and_python_read_the_json_events_of_each_other(directory: Path) -> None:
+    event = Priced('a "\N{GRINNING FACE}" \\ \0\n', 2**61 + 1, 0.1, True, {"\N{EURO SIGN}": [1, -2], "": []})
+    with eventlog.open(directory) as log:
+        log.event_store("shop").append(event)
+    subprocess.run([os.environ["EVENTLOG_JSON_PEER"], directory], check=True)
+    with eventlog.open(directory) as log:
+        assert [e.data for e in log.event_store("shop").read(stream="cpp")] == [replace(event, cents=2 * event.cents)]
