@@ -80,9 +80,9 @@ struct ProjectionDescription {
 class Projection {
  public:
   // Loads the checkpoint, unless it is a standby, and starts the thread. InvalidArgument
-  // (kInvalidOption); PermissionDenied (kReadOnly: a read-only log cannot store the checkpoint);
-  // ResourceExhausted: no thread can be started; also errors and blocking as EventStore::Subscribe
-  // and ViewDatabase::Begin.
+  // (kInvalidOption: also if the name has offsets of another topic or store); PermissionDenied
+  // (kReadOnly: a read-only log cannot store the checkpoint); ResourceExhausted: no thread can be
+  // started; also errors and blocking as EventStore::Subscribe and ViewDatabase::Begin.
   [[nodiscard]] static absl::StatusOr<Projection> Start(const EventStore& store,
                                                         ProjectionOptions options);
 

@@ -16,9 +16,9 @@ class ViewDatabase {
  public:
   virtual ~ViewDatabase() = default;
 
-  // Begins a transaction, and returns the checkpoint that is stored under `name`, or -1 if there is
-  // none. Until it ends, the transaction must exclude others for this name, for example with SELECT
-  // FOR UPDATE. After an error, no transaction is open.
+  // Begins a transaction, and returns the checkpoint that is stored under `name`, which is
+  // "<store>/<projection>", or -1 if there is none. Until it ends, the transaction must exclude
+  // others for this name, for example with SELECT FOR UPDATE. After an error, none is open.
   [[nodiscard]] virtual absl::StatusOr<int64_t> Begin(std::string_view name) = 0;
   // Stores the checkpoint, which needs 64 bits, and commits. After an error, Rollback is called.
   [[nodiscard]] virtual absl::Status Commit(std::string_view name, int64_t checkpoint) = 0;

@@ -57,7 +57,7 @@ class EventImport {
     if (needs_end_ && !has_ended_) {
       return absl::DataLossError("the export is incomplete: it lacks the last line, with \"head\"");
     }
-    EVENTLOG_RETURN_IF_ERROR(importer_->Flush());
+    EVENTLOG_RETURN_IF_ERROR(importer_->Finish());
     EVENTLOG_RETURN_IF_ERROR(store_.FinishErasures());
     EVENTLOG_RETURN_IF_ERROR(log_.Close());
     return events_;
@@ -113,7 +113,7 @@ class EventImport {
     if (offsets < 1 || offsets >= INT32_MAX) {
       return absl::InvalidArgumentError("its position does not fit \"restored_after\"");
     }
-    EVENTLOG_RETURN_IF_ERROR(importer_->Flush());
+    EVENTLOG_RETURN_IF_ERROR(importer_->Finish());
     EVENTLOG_ASSIGN_OR_RETURN(std::unique_ptr<File> lock, CloseAndLock());
     EVENTLOG_ASSIGN_OR_RETURN(auto files,
                               internal::ReadMetadataFiles(FileSystem::Posix(), command_.directory));

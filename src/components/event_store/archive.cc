@@ -117,6 +117,9 @@ absl::StatusOr<Record> StoreImporter::RecordOf(const ArchivedEvent& archived, in
   if (last < position || last - position > kMaxUnusedPositions) {
     return Invalid(fmt::format("its commit cannot end at position {}", last));
   }
+  if (position <= commit_last_ && last != commit_last_) {
+    return Invalid(fmt::format("it is inside the commit that ends at position {}", commit_last_));
+  }
   if (std::exchange(commit_last_, last) != last) commit_first_ = position;
   Record record = {.value = event.data, .headers = HeadersOf(event)};
   if (!event.stream.empty()) record.key = event.stream;
@@ -130,7 +133,9 @@ absl::StatusOr<Record> StoreImporter::RecordOf(const ArchivedEvent& archived, in
 
 absl::Status StoreImporter::FillUpTo(int64_t position) {
   if (position < end() || position - end() > kMaxUnusedPositions) {
-    return Invalid(fmt::format("position {} cannot follow position {}", position, end() - 1));
+    return Invalid(fmt::format(
+        "position {} cannot follow position {}: positions must increase, by at most {} at a time",
+        position, end() - 1, kMaxUnusedPositions));
   }
   while (end() < position) EVENTLOG_RETURN_IF_ERROR(Append({}));
   return absl::OkStatus();
@@ -146,6 +151,12 @@ absl::Status StoreImporter::Append(Record record) {
   pending_.push_back(std::move(record));
   pending_bytes_ += bytes;
   return absl::OkStatus();
+}
+
+absl::Status StoreImporter::Finish() {
+  // Readers do not see the events of a commit before its last position is stored.
+  EVENTLOG_RETURN_IF_ERROR(FillUpTo(std::max(end(), commit_last_ + 1)));
+  return Flush();
 }
 
 absl::Status StoreImporter::Flush() {

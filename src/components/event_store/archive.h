@@ -60,9 +60,11 @@ class StoreImporter {
   // InvalidArgument. For ArchivedRestore, it only fills the positions up to `last_kept`; the caller
   // must then skip the others (see AddRestoreGap), and continue with a new importer.
   absl::Status Add(const ArchiveEntry& entry);
-  absl::Status Flush();
+  // Completes the last commit, and writes the pending entries.
+  absl::Status Finish();
 
  private:
+  absl::Status Flush();
   absl::Status Append(Record record);
   absl::Status FillUpTo(int64_t position);
   absl::StatusOr<Record> RecordOf(const ArchivedEvent& archived, int64_t position);

@@ -21,6 +21,7 @@ constexpr std::size_t kMaxReasonBytes = 4096;
 ViewUpdater::ViewUpdater(std::shared_ptr<Store> store, const ProjectionOptions& options)
     : store_(std::move(store)),
       options_(options),
+      checkpoint_name_(fmt::format("{}/{}", store_->name(), options.name)),
       has_group_(!options.name.empty() && store_->log().options().open_mode != OpenMode::kReadOnly),
       subscriber_(store_, {.name = has_group_ ? options.name : "",
                            .query = options.query,
@@ -30,15 +31,26 @@ absl::Status ViewUpdater::Start() {
   if (has_group_ || (!options_.name.empty() && options_.database == nullptr)) {
     EVENTLOG_RETURN_IF_ERROR(store_->log().CheckWritable());
   }
+  if (has_group_) EVENTLOG_RETURN_IF_ERROR(CheckNameIsFree());
   EVENTLOG_RETURN_IF_ERROR(subscriber_.Start());
   if (!options_.dead_letter_topic.empty()) {
     EVENTLOG_ASSIGN_OR_RETURN(dead_letters_, store_->log().OpenTopic(options_.dead_letter_topic));
   }
   if (options_.database == nullptr) return absl::OkStatus();
-  EVENTLOG_ASSIGN_OR_RETURN(stored_, options_.database->Begin(options_.name));
+  EVENTLOG_ASSIGN_OR_RETURN(stored_, options_.database->Begin(checkpoint_name_));
   options_.database->Rollback();
   EVENTLOG_RETURN_IF_ERROR(subscriber_.Seek(stored_));
   return has_group_ ? subscriber_.Commit() : absl::OkStatus();
+}
+
+absl::Status ViewUpdater::CheckNameIsFree() const {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto offsets, store_->log().CommittedOffsets(options_.name));
+  for (const auto& offset : offsets) {
+    if (offset.topic == store_->name()) continue;
+    return Invalid(fmt::format("the name {} is in use for {}; choose another, or delete that group",
+                               options_.name, offset.topic));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<ViewUpdater::Progress> ViewUpdater::Update() {
@@ -47,7 +59,7 @@ absl::StatusOr<ViewUpdater::Progress> ViewUpdater::Update() {
   const bool has_transaction = options_.database != nullptr &&
                                (!page_.empty() || checkpoint() - stored_ > kMaxUnstoredPositions);
   if (has_transaction) {
-    EVENTLOG_ASSIGN_OR_RETURN(const int64_t stored, options_.database->Begin(options_.name));
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t stored, options_.database->Begin(checkpoint_name_));
     if (stored != stored_) {
       options_.database->Rollback();
       return internal::MakeError(
@@ -127,7 +139,7 @@ void ViewUpdater::HandleFailure(const EventView& event, Progress* progress) {
 absl::Status ViewUpdater::Commit(WriteBatch* batch, bool has_transaction) {
   if (has_transaction) {
     absl::Status status = batch->size() == 0 ? absl::OkStatus() : store_->log().Write(*batch);
-    if (status.ok()) status = options_.database->Commit(options_.name, checkpoint());
+    if (status.ok()) status = options_.database->Commit(checkpoint_name_, checkpoint());
     if (!status.ok()) options_.database->Rollback();
     EVENTLOG_RETURN_IF_ERROR(status);
     stored_ = checkpoint();

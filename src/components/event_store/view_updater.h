@@ -35,6 +35,8 @@ class ViewUpdater {
   int64_t checkpoint() const { return subscriber_.checkpoint(); }
 
  private:
+  // A name is a group of the log, so the projection would stand by for one of another store.
+  absl::Status CheckNameIsFree() const;
   // Returns the event that a handler has failed to apply, or null.
   const EventView* ApplyPage(WriteBatch* batch, Progress* progress);
   void AddDeadLetter(const EventView& event, const absl::Status& why, WriteBatch* batch);
@@ -43,7 +45,8 @@ class ViewUpdater {
 
   const std::shared_ptr<Store> store_;
   const ProjectionOptions& options_;
-  const bool has_group_;  // a read-only log has none
+  const std::string checkpoint_name_;  // in the database
+  const bool has_group_;               // a read-only log has none
   Subscriber subscriber_;
   Topic dead_letters_;
   EventPage page_;

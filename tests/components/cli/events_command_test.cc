@@ -81,6 +81,7 @@ TEST_CASE_METHOD(StoreWithHistory, "an import rejects bad input, and can assign 
       {R"({"type":"T","typo":1})", "line 1: unexpected member \"typo\""},
       {R"({"stream":"s"})", "the type is empty"},
       {R"({"type":"T","position":9999999999})", "cannot follow"},
+      {"{\"type\":\"T\",\"commit\":3}\n{\"type\":\"T\"}", "inside the commit"},
       {"{\"type\":\"T\",\"position\":3}\n{\"type\":\"T\",\"position\":3}", "line 2"}};
   int number = 0;
   for (const auto& [input, message] : cases) {
@@ -88,6 +89,8 @@ TEST_CASE_METHOD(StoreWithHistory, "an import rejects bad input, and can assign 
     CHECK(result.exit_code == 1);
     CHECK_THAT(result.err, Catch::Contains(message));
   }
+  CHECK(Run("import", {}, "filtered", R"({"type":"Kept","position":0,"commit":1})").exit_code == 0);
+  CHECK_THAT(Run("read", {}, "filtered").out, Catch::Contains("Kept"));
   CHECK(Run("import", {"--renumber"}, "copy", exported).exit_code == 0);
   CHECK_THAT(Run("read", {"--backwards", "--limit", "1"}, "copy").out, Catch::StartsWith("5  "));
   const OpenStore running({.directory = root / "running", .shared = true});

@@ -41,6 +41,17 @@ struct CopyingView {
   std::atomic<int> failures = 0;
 };
 
+TEST_CASE_METHOD(CopyingView, "a projection cannot take the name of one of another store") {
+  open.Add("s", "a");
+  Projection first = Must(Projection::Start(open.store, Options()));
+  Must(first.CatchUp(kPatience));
+  ProjectionOptions options = Options();
+  options.standby = true;
+  const EventStore other = Must(EventStore::Open(open.log, "other"));
+  CHECK_THAT(Projection::Start(other, options).status().ToString(),
+             Catch::Contains("is in use for events"));
+}
+
 TEST_CASE_METHOD(CopyingView, "a projection retries errors, and a standby continues exactly once") {
   for (const char* data : {"a", "flaky", "b"}) open.Add("s", data);
   Projection first = Must(Projection::Start(open.store, Options()));

@@ -13,16 +13,16 @@
 
 namespace {
 
-struct Priced {
-  static constexpr std::string_view kType = "Priced";
+struct Listed {
+  static constexpr std::string_view kType = "Listed";
   static constexpr int32_t kVersion = 2;
   std::string name;
   int64_t cents = 0;
   double weight = 0;
   bool is_new = false;
   std::map<std::string, std::vector<int>> sizes;
-  NLOHMANN_DEFINE_TYPE_INTRUSIVE(Priced, name, cents, weight, is_new, sizes)
-  using Serde = eventlog::JsonSerde<Priced>;
+  NLOHMANN_DEFINE_TYPE_INTRUSIVE(Listed, name, cents, weight, is_new, sizes)
+  using Serde = eventlog::JsonSerde<Listed>;
 };
 
 absl::Status DoublePrices(const std::string& directory) {
@@ -31,9 +31,9 @@ absl::Status DoublePrices(const std::string& directory) {
   eventlog::EventPage page;
   EVENTLOG_RETURN_IF_ERROR(store.Read({}, {}, &page));
   for (const eventlog::EventView& event : page) {
-    EVENTLOG_ASSIGN_OR_RETURN(auto priced, eventlog::DecodeEvent<Priced>(event));
-    priced.cents *= 2;
-    EVENTLOG_RETURN_IF_ERROR(store.Append({eventlog::EncodeEvent("cpp", priced)}).status());
+    EVENTLOG_ASSIGN_OR_RETURN(auto listed, eventlog::DecodeEvent<Listed>(event));
+    listed.cents *= 2;
+    EVENTLOG_RETURN_IF_ERROR(store.Append({eventlog::EncodeEvent("cpp", listed)}).status());
   }
   return log.Close();
 }

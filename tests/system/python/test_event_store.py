@@ -6,13 +6,16 @@ import enum
 import sqlite3
 import sys
 import threading
+import time
+from collections import defaultdict
 from contextlib import closing
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from importlib.util import find_spec
 from pathlib import Path
 from uuid import UUID, uuid4
+from zoneinfo import ZoneInfo
 
 import pydantic
 import pytest
@@ -35,7 +38,7 @@ class Deposited:
     renamed_from=["Debited"],
     upcast={
         1: lambda old: {"euros": old["amount"]},
-        2: lambda old: [Withdrawn(100)] * old["euros"] if old["euros"] < 3 else {"cents": old["euros"] * 100},
+        2: lambda old: {"cents": old["euros"] * 100},
     },
 )
 @dataclass(frozen=True)
@@ -194,11 +197,100 @@ def test_annotations_restore_the_types_that_json_lacks(store: eventlog.EventStor
     assert [e.data for e in store.read()] == events
 
 
+@eventlog.event
+@dataclass
+class Generated:
+    sizes: list[int]
+    at: datetime
+    id: UUID = field(default_factory=uuid4, init=False)
+
+
+@dataclass(frozen=True)
+class GiftLine(Line):
+    note: str = ""
+
+
+@eventlog.event
+class Secret(pydantic.BaseModel):
+    token: pydantic.SecretStr
+
+
+def test_an_event_is_read_as_it_was_written_or_is_not_stored(store: eventlog.EventStore) -> None:
+    repeated_hour = datetime(2026, 10, 25, 2, 30, fold=1, tzinfo=ZoneInfo("Europe/Berlin"))
+    store.append(written := Generated((1, 2), repeated_hour))  # type: ignore[arg-type]
+    (read,) = store.read(Generated)
+    assert (read.data.sizes, read.data.id, read.data.at.timestamp()) == ([1, 2], written.id, repeated_hour.timestamp())
+    valid = Everything(uuid4(), None, {}, Color.RED, b"", frozenset(), timedelta())
+    for event, says in [
+        (Secret(token=pydantic.SecretStr("x")), "Secret.token would be read with another value"),
+        (replace(valid, lines={1: [GiftLine(Decimal(1))]}), r"lines\[1\]\[0\] is a GiftLine"),
+        (replace(valid, wait=None), "it cannot be read"),  # type: ignore[arg-type]
+    ]:
+        with pytest.raises(ValueError, match=says):
+            store.append(valid, event)
+    assert store.head == 0
+
+
+@dataclass
+class HiddenAttribute:
+    total: int = 0
+
+    def __post_init__(self):
+        self.seen = []
+
+    def apply(self, e):
+        self.seen.append(e.cents)
+        self.total = sum(self.seen)
+
+
+@dataclass
+class OtherContainer:
+    counts: dict[int, int] = field(default_factory=lambda: defaultdict(int))
+
+    def apply(self, e):
+        self.counts[e.cents] += 1
+
+
+@dataclass
+class SharedPart:
+    all: list[list[int]] = field(default_factory=list)
+    last: list[int] = field(default_factory=list)
+
+    def apply(self, e):
+        self.all = self.all or [self.last]
+        self.last.append(e.cents)
+
+
+@dataclass(frozen=True)
+class Immutable:
+    total: int = 0
+
+    def apply(self, e):
+        return Immutable(self.total + e.cents)
+
+
+@pytest.mark.parametrize("kind", [HiddenAttribute, OtherContainer, SharedPart, Immutable])
+def test_a_snapshot_never_changes_a_state(store: eventlog.EventStore, caplog: pytest.LogCaptureFixture, kind) -> None:
+    saving = store.aggregates("a", kind, snapshot_every=2, snapshot_format="1", cached_states=0)
+    saving.append(1, Withdrawn(1), Withdrawn(5))
+    saving.load(1)
+    assert ("cannot save a snapshot of a-1: state." in caplog.text) == (kind is not Immutable)
+    saving.append(1, Withdrawn(9))
+    assert saving.load(1) == store.aggregates("a", kind).load(1) != kind()
+
+
+def test_a_command_id_is_not_used_up_by_a_handler_that_returns_its_events(store: eventlog.EventStore) -> None:
+    with pytest.raises(TypeError, match="call tx.append"):
+        store.execute(lambda tx: [Withdrawn(1)], command_id="c")
+    store.append(Withdrawn(1))
+    assert store.append(Withdrawn(2), command_id="c", fail_if=[]) == (1, False)
+
+
 def test_old_versions_are_upcast_and_unknown_ones_name_their_position(store: eventlog.EventStore) -> None:
     old = [RawEvent("Debited", f'{{"amount": {n}}}') for n in (0, 2, 5)]
     store.append(*old, RawEvent("Frozen"), RawEvent("Withdrawn", "{}", schema_version=4), stream="account-1")
     *known, newer = store.read(Withdrawn)
-    assert cents(known) == [100, 100, 500]
+    assert cents(known) == [0, 200, 500]
     with pytest.raises(ValueError, match="position 4 .* up to 3"):
         _ = newer.data
     assert store.aggregates("account", int, evolve, skip_unknown_types=True).load(1, at=3) == -700
@@ -292,6 +384,59 @@ def test_a_projection_retries_errors_and_skips_rejections(store: eventlog.EventS
         store.erase(stream="other")
         eventually(lambda: "pass erase=" in str(projection.error))
     assert database.sql("SELECT cents FROM moves ORDER BY 1") == [(0,), (1,), (2,), (4,)]
+
+
+def insert(connection, e):
+    connection.execute(f"INSERT INTO moves VALUES ({e.data.cents})")
+
+
+def test_an_emptied_view_is_rebuilt_before_catch_up_returns(store: eventlog.EventStore, database: Database) -> None:
+    def empty():
+        with database.transaction() as connection:
+            connection.execute("DELETE FROM eventlog_checkpoints WHERE name = 'bank/moves'")
+            connection.execute("DELETE FROM moves")
+
+    database.sql("CREATE TABLE moves(cents int)")
+    store.append(*[Withdrawn(1)] * 50)
+    for _ in range(2):
+        with store.projection("moves", database=database, apply=insert) as projection:
+            for _ in range(2):
+                projection.catch_up(LONG)
+                assert len(database.sql("SELECT * FROM moves")) == 50
+                empty()
+            eventually(lambda: database.sql("SELECT * FROM moves"))
+        empty()
+
+
+def test_stores_do_not_share_a_checkpoint(log: eventlog.Log, store: eventlog.EventStore, database: Database) -> None:
+    database.sql("CREATE TABLE moves(cents int)")
+    with eventlog.memory() as second_log:
+        for each in (store, second_log.event_store("shop")):
+            each.append(Withdrawn(1))
+            with each.projection("moves", database=database, apply=insert) as projection:
+                projection.catch_up(LONG)
+    assert len(database.sql("SELECT * FROM moves")) == 2
+    with pytest.raises(ValueError, match="in use for bank"):
+        log.event_store("shop").projection("moves", database=database, apply=insert)
+
+
+def test_a_slow_page_is_split_between_commits(store: eventlog.EventStore, database: Database) -> None:
+    def apply(connection, e):
+        if e.data.cents == 0:
+            time.sleep(0.6)
+        elif e.data.cents == 2:
+            committed.append(store.lags()["moves"])
+            if len(committed) == 1:
+                sys.exit()
+        insert(connection, e)
+
+    committed: list[int] = []
+    database.sql("CREATE TABLE moves(cents int)")
+    store.append(Withdrawn(0), Withdrawn(1))
+    store.append(Withdrawn(2))
+    with store.projection("moves", database=database, apply=apply) as projection:
+        projection.catch_up(LONG)
+    assert (committed, database.sql("SELECT * FROM moves")) == ([1, 1], [(0,), (1,), (2,)])
 
 
 COUNTERS = """

@@ -7,7 +7,7 @@ import pytest
 pytest.importorskip("Crypto")
 
 from eventsourcing.dcb import tests as dcb  # noqa: E402
-from eventsourcing.persistence import InfrastructureFactory  # noqa: E402
+from eventsourcing.persistence import InfrastructureFactory, IntegrityError, StoredEvent  # noqa: E402
 from eventsourcing.tests import persistence as theirs  # noqa: E402
 
 import eventlog  # noqa: E402
@@ -35,6 +35,16 @@ def test_recorder(log: eventlog.Log, kind: str, case: type, name: str) -> None:
 def test_dcb_recorder(log: eventlog.Log, name: str) -> None:
     case = getattr(dcb, "DcbRecorderTestCase", None) or dcb.DCBRecorderTestCase
     getattr(case(), name)(ours.DCBRecorder(log, "app"))
+
+
+def test_an_aggregate_that_was_loaded_before_its_erasure_is_not_saved(log: eventlog.Log) -> None:
+    recorder = ours.ApplicationRecorder(log, "app", has_uuids=False)
+    for name in ("erased", "kept"):
+        recorder.insert_events([StoredEvent(originator_id=name, originator_version=1, topic="T", state=b"")])
+    log.event_store("app.events").erase(stream="erased")
+    recorder.insert_events([StoredEvent(originator_id="kept", originator_version=2, topic="T", state=b"")])
+    with pytest.raises(IntegrityError, match="has been erased"):
+        recorder.insert_events([StoredEvent(originator_id="erased", originator_version=2, topic="T", state=b"")])
 
 
 def test_the_factory_is_chosen_by_the_environment(directory: Path) -> None:

@@ -148,7 +148,7 @@ def test_the_documented_buffer_survives_an_outage_of_the_cluster(
 
 @eventlog.event(version=2)
 @dataclass(frozen=True)
-class Priced:
+class Listed:
     name: str
     cents: int
     weight: float
@@ -158,7 +158,7 @@ class Priced:
 
 @pytest.mark.usefixtures("cli")
 def test_cpp_and_python_read_the_json_events_of_each_other(directory: Path) -> None:
-    event = Priced('a "\N{GRINNING FACE}" \\ \0\n', 2**61 + 1, 0.1, True, {"\N{EURO SIGN}": [1, -2], "": []})
+    event = Listed('a "\N{GRINNING FACE}" \\ \0\n', 2**61 + 1, 0.1, True, {"\N{EURO SIGN}": [1, -2], "": []})
     with eventlog.open(directory) as log:
         log.event_store("shop").append(event)
     subprocess.run([os.environ["EVENTLOG_JSON_PEER"], directory], check=True)

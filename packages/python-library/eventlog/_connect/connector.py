@@ -59,7 +59,8 @@ class Background:
         self._runner().wake()
         while not is_done():
             if monotonic() >= deadline:
-                raise TimeoutError(f"{self._name} has not caught up") from self.error
+                error = self.error
+                raise TimeoutError(f"{self._name} has not caught up" + (f": {error}" if error else "")) from error
             time.sleep(_POLL_SECONDS)
             self._runner()
 

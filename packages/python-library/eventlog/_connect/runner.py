@@ -53,6 +53,7 @@ def check_connector_name(name: str) -> str:
 class Runner:
     def __init__(self, log: LogState, name: str, new_transfer: Callable[[], Transfer]) -> None:
         self.error: Exception | None = None  # why the last step has failed
+        self.is_standby = False  # another runner had the name at the last attempt
         self._log = log
         self._name = name
         self._transfer = new_transfer()
@@ -146,7 +147,7 @@ class Runner:
                 return 0
             if reason == "GROUP_ACTIVE" and not (self._member is not None and self._member.is_member()):
                 self._leave()
-                self.error = None
+                self.error, self.is_standby = None, True
                 return _STANDBY_SECONDS
             if reason == "UNKNOWN_TOPIC":  # the application may create it later
                 self.error = error
@@ -174,10 +175,14 @@ class Runner:
             self._leave()
         if self._member is None:
             self._member = _core.Member(self._log.native, self._name)
+            self.is_standby = False
         if not self._is_open:
             self._is_open = True
             self._transfer.open(self._member)
-        has_moved = self._transfer.move()
+        try:
+            has_moved = self._transfer.move()
+        except SystemExit as error:  # it would end only this thread, without a message
+            raise RuntimeError("the application's function has called sys.exit") from error
         self.error, self._backoff = None, 0.0
         if not has_moved:
             self._transfer.wait(self._wake.fileno())

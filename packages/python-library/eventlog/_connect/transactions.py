@@ -67,6 +67,10 @@ class ConnectionTransactions:
         self._connection.set_authorizer(lambda kind, *_: _SQLITE_DENY if kind == _SQLITE_TRANSACTION else _SQLITE_OK)
         try:
             yield
+        except Exception as error:
+            if str(error) == "not authorized":
+                error.add_note("eventlog ends this transaction: do not call commit or rollback.")
+            raise
         finally:
             self._connection.set_authorizer(None)
 

@@ -17,6 +17,7 @@ from eventlog._base.per_process import PerProcess
 from eventlog._base.time import to_millis
 from eventlog._base.waiting import in_thread
 from eventlog._events import json_codec
+from eventlog._events.comparison import state_difference
 from eventlog._events.event import Commit, NewEvent, Recorded, decode, encode, is_declared, is_event, to_metadata
 from eventlog._events.store_state import Restart, StoreState, check_is_plain, to_command_id
 
@@ -36,8 +37,9 @@ class Definition(NamedTuple):
 class _Folder:
     """A state, and the methods through which the library updates it."""
 
-    def __init__(self, definition: Definition) -> None:
+    def __init__(self, definition: Definition, stream: str) -> None:
         self._definition = definition
+        self._stream = stream
         self.mark = _core.StreamMark()
         self.reset()
 
@@ -47,21 +49,22 @@ class _Folder:
     def apply(self, page: list[_core.StoredEvent]) -> None:
         evolve, skips = self._definition.evolve, self._definition.skip_unknown_types
         for stored in page:
-            for each in () if skips and not is_declared(stored.type) else decode(stored):
-                if evolve is None:
-                    self.state.apply(each)
-                else:
-                    self.state = evolve(self.state, each)
+            if skips and not is_declared(stored.type):
+                continue
+            if evolve is not None:
+                self.state = evolve(self.state, decode(stored))
+            elif (result := self.state.apply(decode(stored))) is not None:
+                self.state = result
 
     def save(self) -> str | None:
         try:
             text = json_codec.encode(self.state)
-            if json_codec.decoder(self._definition.state_type)(text) == self.state:
-                return text
-            problem = "it decodes to another state; check state_type"
+            problem = state_difference(self.state, json_codec.decoder(self._definition.state_type)(text))
         except Exception as error:
             problem = str(error)
-        logger.warning("cannot save a snapshot of %s: %s", self._definition.snapshot_format, problem)
+        if problem is None:
+            return text
+        logger.warning("cannot save a snapshot of %s: %s", self._stream, problem)
         return None
 
     def restore(self, data: bytes) -> bool:
@@ -192,7 +195,7 @@ class Aggregates(Generic[_S]):
 
     def _load_in(self, command: _core.Command, stream: str) -> tuple[_S, int]:
         cache, definition = self._caches.get(), self._definition
-        folder = cache.take(stream) or _Folder(definition)
+        folder = cache.take(stream) or _Folder(definition, stream)
         try:
             command.fold(stream, folder.mark, definition.snapshot_every, definition.snapshot_format, folder)
         except Conflict as error:
@@ -214,7 +217,7 @@ class Aggregates(Generic[_S]):
         else:
             field, last = "position", check_number(at, "at", -1)
             self._store.native.read([], last, 0, 1, False)  # raises if a restore has discarded the position
-        folder = _Folder(self._definition)
+        folder = _Folder(self._definition, stream)
 
         def handle(command: _core.Command) -> None:
             folder.reset()

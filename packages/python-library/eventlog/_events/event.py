@@ -11,6 +11,7 @@ from eventlog import _core
 from eventlog._base.arguments import check_name, check_number
 from eventlog._base.time import from_millis
 from eventlog._events import json_codec
+from eventlog._events.comparison import event_difference
 
 _T = TypeVar("_T")
 _T_co = TypeVar("_T_co", covariant=True)
@@ -18,7 +19,7 @@ _T_co = TypeVar("_T_co", covariant=True)
 ANY_VERSION = -2
 _UNDECODED: Any = object()
 
-Upcaster: TypeAlias = Callable[[dict[str, Any]], dict[str, Any] | Sequence[object]]
+Upcaster: TypeAlias = Callable[[dict[str, Any]], dict[str, Any]]
 NewEvent: TypeAlias = tuple[str, str, str | bytes, Sequence[str], int, int, dict[str, str]]
 Query: TypeAlias = list[tuple[str, Sequence[str], Sequence[str]]]
 
@@ -59,8 +60,10 @@ def event(
     """Declares a dataclass, a pydantic model or a msgspec struct as an event, which is stored as JSON.
 
     name: its type in the store, by default the name of the class. It must be unique in the process. tags: returns the
-    tags of an event. upcast: by older version, a function from that version's fields to those of the next version, or
-    to a list of events that replace it. renamed_from: earlier names, which queries for the class also match.
+    tags of an event. upcast: by older version, a function from that version's fields to those of the next version.
+    renamed_from: earlier names, which queries for the class also match.
+
+    An append raises `ValueError` if the event would not be read as it was written.
     """
     check_number(version, "version", 1, 2**31 - 1)
 
@@ -120,9 +123,9 @@ class Recorded(Generic[_T_co]):
 
     __slots__ = ("_data", "_stored")
 
-    def __init__(self, stored: _core.StoredEvent, data: Any = _UNDECODED) -> None:
+    def __init__(self, stored: _core.StoredEvent) -> None:
         self._stored = stored
-        self._data = data
+        self._data = _UNDECODED
 
     def __repr__(self) -> str:
         return f"<Recorded {self.type} at {self.position}>"
@@ -131,7 +134,7 @@ class Recorded(Generic[_T_co]):
     def data(self) -> _T_co:
         """The instance of the event's class. Raises `ValueError` if there is no such class, or it does not fit."""
         if self._data is _UNDECODED:
-            self._data = decode(self._stored)[0]
+            self._data = decode(self._stored)
         return self._data  # type: ignore[no-any-return]
 
     @property
@@ -216,50 +219,51 @@ def encode(
             encoded.append((name, each.type, each.data, own + shared, version, each.schema_version, metadata))
         else:
             schema = _schema_of(type(each))
-            json_codec.decoder(schema.kind)  # store nothing that cannot be read
+            data = _to_readable_json(each)
             own = [] if schema.tags is None else to_names(schema.tags(each), "the result of tags")
-            data = json_codec.encode(each)
             encoded.append((name, schema.names[0], data, own + shared, version, schema.version, metadata))
     return encoded
 
 
-def decode(stored: _core.StoredEvent) -> Sequence[Any]:
-    """Returns the event's instance, or the events that an upcaster has replaced it with."""
+def decode(stored: _core.StoredEvent) -> Any:
     schema = _by_name.get(stored.type)
     try:
         if schema is None:
             raise LookupError("no class is declared with @eventlog.event under this name; import its module")
         if stored.schema_version == schema.version:
-            return [json_codec.decoder(schema.kind)(stored.data or b"{}")]
+            return json_codec.decoder(schema.kind)(stored.data or b"{}")
         return _upcast(schema, stored.schema_version, json.loads(stored.data or b"{}"))
     except Exception as error:
         where = f"position {stored.position} ({stored.type}, version {stored.schema_version})"
         raise ValueError(f"cannot decode the event at {where}: {error}") from error
 
 
-def to_recorded(stored: _core.StoredEvent) -> list[Recorded[Any]]:
-    schema = _by_name.get(stored.type)
-    if schema is None or stored.schema_version == schema.version:
-        return [Recorded(stored)]
-    try:
-        return [Recorded(stored, data) for data in decode(stored)]
-    except ValueError:  # `data` raises it again
-        return [Recorded(stored)]
-
-
 def to_erasure(names: tuple[str, str]) -> Erasure:
     return Erasure(names[0] or None, names[1] or None)
 
 
-def _upcast(schema: _Schema, version: int, fields: Any) -> Sequence[Any]:
+def _to_readable_json(event: Any) -> str:
+    """A stored event never changes, so one that cannot be read would break its aggregate for good."""
+    kind: Any = type(event)
+    decode_json, text = json_codec.decoder(kind), json_codec.encode(event)
+    try:
+        difference = event_difference(event, decode_json(text))
+    except Exception as error:
+        raise ValueError(f"the {kind.__name__} was not stored, because it cannot be read: {error}") from error
+    if difference is not None:
+        raise ValueError(f"the event was not stored, because {difference}")
+    return text
+
+
+def _upcast(schema: _Schema, version: int, fields: Any) -> Any:
     if version > schema.version:
         raise LookupError(f"this program knows only the versions up to {schema.version}")
     for older in range(version, schema.version):
         if older not in schema.upcast:
             raise LookupError(f"{schema.kind.__name__} has no upcast function for version {older}")
         if not isinstance(fields := schema.upcast[older](fields), dict):
-            return [fields] if is_event(fields) else list(fields)
-    return [json_codec.decoder(schema.kind)(json_codec.encode(fields))]
+            raise TypeError(f"the upcast function for version {older} must return a dict, not {type(fields).__name__}")
+    return json_codec.decoder(schema.kind)(json_codec.encode(fields))
 
 
 def _schema_of(kind: type) -> _Schema:

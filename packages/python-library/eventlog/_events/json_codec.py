@@ -46,10 +46,11 @@ def decoder(kind: Any) -> Callable[[bytes | str], Any]:
 
 
 @cache
-def _fields(kind: Any) -> tuple[str, ...]:
+def _fields(kind: Any) -> dict[str, bool]:
+    """Returns the stored fields, and whether each is an argument of the constructor."""
     import dataclasses  # slow to import
 
-    return tuple(field.name for field in dataclasses.fields(kind) if field.init)
+    return {field.name: field.init for field in dataclasses.fields(kind) if field.init or field.compare}
 
 
 def _to_json(value: Any) -> object:
@@ -134,6 +135,7 @@ def _container_converter(hint: Any, known: dict[type, Converter]) -> Converter:
 
 def _dataclass_converter(kind: Any, known: dict[type, Converter]) -> Converter:
     names = frozenset(_fields(kind))
+    assigned = [name for name, is_argument in _fields(kind).items() if not is_argument]
     converted: dict[str, Converter] = {}
 
     def convert(fields: dict[str, Any]) -> Any:
@@ -142,7 +144,13 @@ def _dataclass_converter(kind: Any, known: dict[type, Converter]) -> Converter:
         for name, converter in converted.items():
             if name in fields:
                 fields[name] = converter(fields[name])
-        return kind(**fields)
+        if not assigned:
+            return kind(**fields)
+        later = {name: fields.pop(name) for name in assigned if name in fields}
+        instance = kind(**fields)
+        for name, value in later.items():
+            object.__setattr__(instance, name, value)
+        return instance
 
     known[kind] = convert
     hints = get_type_hints(kind, localns={kind.__name__: kind})

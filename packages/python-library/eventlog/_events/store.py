@@ -24,7 +24,6 @@ from eventlog._events.event import (
     to_erasure,
     to_metadata,
     to_query,
-    to_recorded,
 )
 from eventlog._events.projection import Handlers, Projection
 from eventlog._events.store_state import StoreState, check_is_plain, to_command_id
@@ -74,10 +73,11 @@ class EventStore:
         """Defines the aggregates whose streams are `<category>-<id>`. Their events get the tag `category:<category>`.
 
         initial: returns a new empty state. evolve: returns the state after an event; without it, `state.apply(event)`
-        is called. snapshot_every: a load saves the state as JSON after this many events, under the name
-        `snapshot_format`, which must change whenever the state or `evolve` does. state_type: its annotation, such as
-        `dict[str, Decimal]`; by default its class. cached_states: how many recent states the result keeps in memory.
-        skip_unknown_types: a load ignores events without a declared class, instead of raising `ValueError`.
+        is called, which changes the state and returns None, or returns the new state. snapshot_every: a load saves the
+        state as JSON after this many events, under the name `snapshot_format`, which must change whenever the state or
+        `evolve` does. state_type: its annotation, such as `dict[str, Decimal]`; by default its class. cached_states:
+        how many recent states the result keeps in memory. skip_unknown_types: a load ignores events without a declared
+        class, instead of raising `ValueError`.
         """
         check_is_plain(initial, "initial")
         check_choice(skip_unknown_types, "skip_unknown_types", True, False)
@@ -111,8 +111,7 @@ class EventStore:
         event's position, and "correlation_id", which is that event's, or else its position too.
         """
         encoded = encode(events, stream, tags, expected_version, to_metadata(metadata, caused_by))
-        filters = [fail_if] if isinstance(fail_if, Filter) else fail_if
-        query = None if filters is None else to_query(list(filters), None, ())
+        query = to_query([fail_if] if isinstance(fail_if, Filter) else list(fail_if or ()), None, ()) or None
         check_number(after, "after", -1)
         return Commit(*self._state.native.append(encoded, to_command_id(command_id), query, after, [], []))
 
@@ -300,6 +299,4 @@ class EventStore:
             size = min(limit, _PAGE_EVENTS)
             page, after, before, is_caught_up = self._state.native.read(query, after, before, size, backwards)
             limit -= len(page)
-            for stored in page:
-                events = to_recorded(stored)
-                yield from reversed(events) if backwards else events
+            yield from map(Recorded, page)

@@ -14,7 +14,7 @@ from eventlog._base.waiting import in_event_loop, in_thread, monotonic, wait, wa
 from eventlog._connect.database import dialect_of
 from eventlog._connect.transactions import ConnectionTransactions
 from eventlog._events.checkpoints import Checkpoint, Moved
-from eventlog._events.event import Erasure, Query, Recorded, to_erasure, to_recorded
+from eventlog._events.event import Erasure, Query, Recorded, to_erasure
 from eventlog._events.store_state import StoreState
 from eventlog._topics.closable_reader import ClosableReader
 
@@ -62,7 +62,7 @@ class Subscription(ClosableReader[_core.Subscription], Generic[_T_co]):
         if settings.connection is not None:
             is_sqlite = dialect_of(settings.connection) == "sqlite"
             self._transactions = ConnectionTransactions(settings.connection, is_sqlite=is_sqlite)
-            self._view = Checkpoint(self._transactions, settings.name or "")
+            self._view = Checkpoint(self._transactions, store.name, settings.name or "")
         self._commits = settings.name is not None and not (store.log.is_read_only and self._view is not None)
         self._done: int | None = None  # the checkpoint, once it is known
         self._page: tuple[list[_core.StoredEvent], int] = [], -1
@@ -161,7 +161,7 @@ class Subscription(ClosableReader[_core.Subscription], Generic[_T_co]):
             with self._usable_view().advancing_to(checkpoint) if uses_view else nullcontext():
                 for index, stored in enumerate(events):
                     if (erasure := stored.erasure) is None:
-                        yield from to_recorded(stored)
+                        yield Recorded(stored)
                     else:
                         self._erase(to_erasure(erasure))
                     if not uses_view and (

@@ -9,7 +9,7 @@ from typing import Any, ParamSpec, TypeVar, overload
 from eventlog import _core
 from eventlog._base.errors import Error
 from eventlog._events.aggregates import Aggregates, encode_for, load_in, restarting, store_of
-from eventlog._events.event import Recorded, Selector, encode, to_query, to_recorded
+from eventlog._events.event import NewEvent, Recorded, Selector, encode, is_event, to_query
 from eventlog._events.store_state import StoreState
 from eventlog._jobs.task import Task, TrackedTask
 from eventlog._jobs.write import Write, take_contents
@@ -30,6 +30,7 @@ class Transaction:
         self._metadata = metadata
         self._thread: int | None = threading.get_native_id()
         self._write: Write | None = None
+        self._has_events = False
 
     @overload
     def read(self, kind: type[_T], /, *, stream: str | None = ..., tags: Iterable[str] = ...) -> list[Recorded[_T]]: ...
@@ -37,14 +38,12 @@ class Transaction:
     def read(self, *types: Selector, stream: str | None = ..., tags: Iterable[str] = ...) -> list[Recorded[Any]]: ...
     def read(self, *types: Selector, stream: str | None = None, tags: Iterable[str] = ()) -> list[Recorded[Any]]:
         """Returns the matching events, as for `EventStore.read`. The command starts over if another one is appended."""
-        events = restarting(self._command.read, to_query(types, stream, tags))
-        return [each for stored in events for each in to_recorded(stored)]
+        return list(map(Recorded, restarting(self._command.read, to_query(types, stream, tags))))
 
     def last(self, *types: Selector, stream: str | None = None, tags: Iterable[str] = ()) -> Recorded[Any] | None:
         """Like `read`, but reads only the last matching event."""
         stored = restarting(self._command.last, to_query(types, stream, tags))
-        events = [] if stored is None else to_recorded(stored) or self.read(*types, stream=stream, tags=tags)
-        return events[-1] if events else None
+        return None if stored is None else Recorded(stored)
 
     def load(self, aggregates: Aggregates[_T], id: object) -> _T:
         """Returns the state of an aggregate. The command starts over if its stream changes."""
@@ -52,11 +51,11 @@ class Transaction:
 
     def append(self, *events: object, stream: str | None = None, tags: Iterable[str] = ()) -> None:
         """Adds events to the commit. They have `tags` in addition to their own."""
-        self._command.add(encode(events, stream, tags, None, self._metadata), [], [])
+        self._add(encode(events, stream, tags, None, self._metadata))
 
     def append_to(self, aggregates: Aggregates[Any], id: object, *events: object) -> None:
         """Adds events of an aggregate to the commit."""
-        self._command.add(encode_for(self._own(aggregates), id, events, self._metadata), [], [])
+        self._add(encode_for(self._own(aggregates), id, events, self._metadata))
 
     def put(self, task: Task[_P, Any] | TrackedTask[_P, Any], /, *args: _P.args, **kwargs: _P.kwargs) -> None:
         """Adds a job, which is stored atomically with the events."""
@@ -74,6 +73,10 @@ class Transaction:
     def _command(self) -> _core.Command:
         self._check_open()
         return self._native
+
+    def _add(self, events: list[NewEvent]) -> None:
+        self._command.add(events, [], [])
+        self._has_events = True
 
     def _check_open(self) -> None:
         if self._thread != threading.get_native_id():
@@ -93,6 +96,8 @@ class Transaction:
         if hasattr(result, "cr_frame") or hasattr(result, "gi_frame"):
             result.close()  # type: ignore[attr-defined]
             raise TypeError("a handler must be neither a coroutine nor a generator: call tx.append")
+        if not self._has_events and any(map(is_event, [result, *(result if isinstance(result, list | tuple) else ())])):
+            raise TypeError("the events that a handler returns are not stored: call tx.append")
         if self._write is not None:
             self._native.add([], *take_contents(self._write))
 

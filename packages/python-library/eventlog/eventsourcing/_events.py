@@ -44,6 +44,16 @@ def last_position(store: StoreState) -> int | None:
     return last[0].position + 1 if last else None
 
 
+def was_erased(store: StoreState, stream: str) -> bool:
+    """For a stream without events, whose subscription receives only the notices of all erasures."""
+    checkpoint = -1
+    with closing(_core.Subscription(store.native, "", [(stream, (), ())], _PAGE_EVENTS)) as subscription:
+        while True:
+            notices, checkpoint = subscription.poll(checkpoint)
+            if not notices or any(each.erasure == (stream, "") for each in notices):
+                return bool(notices)
+
+
 class Follower:
     """Returns the stored events, and then waits for new ones. Any thread may stop it."""
 

@@ -16,7 +16,7 @@ from eventlog._base.errors import Conflict
 from eventlog._events.event import ANY_VERSION, NewEvent, Query
 from eventlog._events.store_state import StoreState
 from eventlog._topics.topic import NEW, native_of
-from eventlog.eventsourcing._events import NO_LIMIT, Follower, last_position, read, translating_errors
+from eventlog.eventsourcing._events import NO_LIMIT, Follower, last_position, read, translating_errors, was_erased
 
 _HAS_METADATA = "metadata" in persistence.StoredEvent.__dataclass_fields__  # from version 10 on, whose IDs are text
 _VERSION, _UUID = "eventsourcing.version", "eventsourcing.uuid"
@@ -28,6 +28,7 @@ class AggregateRecorder(persistence.AggregateRecorder):
     def __init__(self, log: Log, name: str, *, purpose: str = "events", has_uuids: bool = True) -> None:
         self._store = StoreState(state_of_log(log), f"{name}.{purpose}", [], 0)
         self._has_uuids = has_uuids and not _HAS_METADATA
+        self._has_histories = purpose != "snapshots"
 
     def insert_events(self, stored_events: Sequence[persistence.StoredEvent], **kwargs: Any) -> Sequence[int] | None:
         with translating_errors():
@@ -72,13 +73,26 @@ class AggregateRecorder(persistence.AggregateRecorder):
             return fields
         return fields | {"uuid": UUID(metadata.pop(_UUID, "0" * 32)), "metadata": metadata}
 
+    def _expected_version(self, stream: str, first_version: int) -> int:
+        """An aggregate that was loaded before its erasure must not be saved, because it lacks its first events."""
+        if first_version <= 1 or not self._has_histories:
+            return ANY_VERSION
+        if last := read(self._store, [(stream, (), ())], limit=1, desc=True):
+            return last[0].position
+        if was_erased(self._store, stream):
+            raise persistence.IntegrityError(f"the aggregate {stream} has been erased")
+        return ANY_VERSION
+
     def _insert(self, events: Sequence[Any], appends: list[tuple[_core.Topic, _core.Draft]]) -> list[int]:
         encoded: list[NewEvent] = []
+        expected: dict[str, int] = {}
         for each in events:
             stream, version = str(each.originator_id), str(each.originator_version)
+            if stream not in expected:
+                expected[stream] = self._expected_version(stream, each.originator_version)
             metadata = {**each.metadata, _UUID: each.uuid.hex} if _HAS_METADATA else {}
             metadata[_VERSION] = version
-            encoded.append((stream, each.topic, each.state, [f"{stream}@{version}"], ANY_VERSION, 1, metadata))
+            encoded.append((stream, each.topic, each.state, [f"{stream}@{version}"], expected[stream], 1, metadata))
         taken: Query = [("", each[3], ()) for each in encoded]
         if len({each[3][0] for each in encoded}) < len(encoded):
             raise persistence.IntegrityError("two events have the same originator and version")

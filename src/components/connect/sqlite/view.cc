@@ -39,7 +39,7 @@ class View final : public ViewDatabase {
   absl::StatusOr<int64_t> Load(std::string_view name) {
     EVENTLOG_RETURN_IF_ERROR(Execute(connection_,
                                      "CREATE TABLE IF NOT EXISTS eventlog_checkpoints("
-                                     "name VARCHAR(255) PRIMARY KEY, position BIGINT NOT NULL)"));
+                                     "name TEXT PRIMARY KEY, position BIGINT NOT NULL)"));
     EVENTLOG_ASSIGN_OR_RETURN(
         Statement select,
         Statement::Prepare(connection_,
