@@ -1,17 +1,20 @@
 """Compares the Python event store with the `eventsourcing` package on SQLite, with an fsync for every command.
 
-A command loads an aggregate of up to nine events, and appends one. Each process has its own aggregates.
+A command loads an aggregate of up to nine events, and appends one. Each process has its own aggregates. The systems
+take short turns, because the speed of a machine drifts.
 """
 
 import argparse
+import itertools
 import multiprocessing
 import statistics
 import tempfile
 import time
 from collections.abc import Callable
+from contextlib import ExitStack
 from dataclasses import dataclass
 from functools import partial
-from multiprocessing.synchronize import Barrier
+from multiprocessing.connection import Connection
 from typing import Any
 from uuid import UUID
 
@@ -21,6 +24,7 @@ from eventsourcing.domain import Aggregate, event
 import eventlog
 
 COMMANDS_PER_AGGREGATE = 10
+AGGREGATES_PER_TURN = 20  # of each process
 TEXT = "x" * 100
 
 # Sends the commands of a new aggregate; and reads and decodes all events, and returns their number.
@@ -86,51 +90,68 @@ SYSTEMS: dict[str, Callable[[str], Workloads]] = {
 }
 
 
-def work(system: str, folder: str, names: list[str], barrier: Barrier) -> None:
-    send, _ = SYSTEMS[system](folder)
-    barrier.wait()
-    for name in names:
-        send(name)
-    barrier.wait()
+def serve(system: str, folder: str, requests: Connection) -> None:
+    """Sends the commands of the aggregates in each request, or reads all events if it has none."""
+    send, read = SYSTEMS[system](folder)
+    requests.send(None)
+    while (names := requests.recv()) is not None:
+        for name in names:
+            send(name)
+        requests.send(len(names) * COMMANDS_PER_AGGREGATE if names else read())
 
 
-def measure(system: str, processes: int, commands: int) -> tuple[float, float]:
-    """Returns the commands per second, and the events per second of a catch-up read."""
-    context, aggregates = multiprocessing.get_context("spawn"), commands // COMMANDS_PER_AGGREGATE // processes
-    with tempfile.TemporaryDirectory(dir=".") as folder:
-        barrier = context.Barrier(processes + 1)
-        workers = []
-        for number in range(processes):
-            names = [f"{number}.{each}" for each in range(aggregates)]
-            workers.append(context.Process(target=work, args=(system, folder, names, barrier)))
-            workers[-1].start()
-            while barrier.n_waiting <= number:  # one at a time creates SQLite's tables
-                assert workers[-1].is_alive()
-                time.sleep(0.01)
-        barrier.wait()
+class Workers(ExitStack):
+    """The processes of one system."""
+
+    def __init__(self, system: str, count: int) -> None:
+        super().__init__()
+        folder, context = self.enter_context(tempfile.TemporaryDirectory(dir=".")), multiprocessing.get_context("spawn")
+        self._pipes: list[Connection] = []
+        self._numbers = itertools.count()
+        self._events = 0
+        for _ in range(count):
+            ours, theirs = context.Pipe()
+            (process := context.Process(target=serve, args=(system, folder, theirs))).start()
+            theirs.close()
+            ours.recv()  # one at a time creates SQLite's tables
+            self.callback(process.join)
+            self.callback(ours.send, None)
+            self._pipes.append(ours)
+
+    def commands_per_second(self) -> float:
         start = time.perf_counter()
-        barrier.wait(600)
-        seconds = time.perf_counter() - start
-        for worker in workers:
-            worker.join()
-        _, read = SYSTEMS[system](folder)
+        for pipe in self._pipes:
+            pipe.send([str(next(self._numbers)) for _ in range(AGGREGATES_PER_TURN)])
+        commands: int = sum(pipe.recv() for pipe in self._pipes)
+        self._events += commands
+        return commands / (time.perf_counter() - start)
+
+    def events_per_second(self) -> float:
         start = time.perf_counter()
-        events = read()
-        assert events == aggregates * processes * COMMANDS_PER_AGGREGATE
-        return events / seconds, events / (time.perf_counter() - start)
+        self._pipes[0].send([])
+        assert self._pipes[0].recv() == self._events
+        return self._events / (time.perf_counter() - start)
+
+
+def report(row: str, turns: list[list[float]]) -> None:
+    """Prints each system's median rate, and the median of its ratios to the first system in the same turn."""
+    cells = []
+    for index, system in enumerate(SYSTEMS):
+        rate = statistics.median(turn[index] for turn in turns)
+        cells.append(f"{system} {rate:,.0f} ({statistics.median(turn[index] / turn[0] for turn in turns):.2f})")
+    print(f"{row}: {'; '.join(cells)}", flush=True)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--commands", type=int, default=4000)
-    commands = parser.parse_args().commands
-    for processes in (1, 4):
-        rounds = [{system: measure(system, processes, commands) for system in SYSTEMS} for _ in range(3)]
-        for index, row in enumerate(["commands/s", "events/s in a catch-up read"]):
-            rates = {system: statistics.median(each[system][index] for each in rounds) for system in SYSTEMS}
-            baseline = rates["eventsourcing on SQLite"]
-            cells = "; ".join(f"{system} {rate:,.0f} ({rate / baseline:.2f})" for system, rate in rates.items())
-            print(f"{processes} processes, {row}: {cells}", flush=True)
+    parser.add_argument("--turns", type=int, default=30)
+    turns = range(parser.parse_args().turns)
+    for count in (1, 4):
+        with ExitStack() as stack:
+            systems = [stack.enter_context(Workers(system, count)) for system in SYSTEMS]
+            report(f"{count} processes, commands/s", [[each.commands_per_second() for each in systems] for _ in turns])
+            if count == 1:
+                report("events/s in a catch-up read", [[each.events_per_second() for each in systems] for _ in turns])
 
 
 if __name__ == "__main__":

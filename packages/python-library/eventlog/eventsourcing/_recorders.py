@@ -5,6 +5,7 @@ one of its tags exists.
 """
 
 from collections.abc import Sequence
+from functools import lru_cache
 from typing import Any
 from uuid import UUID
 
@@ -20,6 +21,7 @@ from eventlog.eventsourcing._events import NO_LIMIT, Follower, last_position, re
 
 _HAS_METADATA = "metadata" in persistence.StoredEvent.__dataclass_fields__  # from version 10 on, whose IDs are text
 _VERSION, _UUID = "eventsourcing.version", "eventsourcing.uuid"
+_to_uuid = lru_cache(1000)(UUID)
 
 
 class AggregateRecorder(persistence.AggregateRecorder):
@@ -29,6 +31,7 @@ class AggregateRecorder(persistence.AggregateRecorder):
         self._store = StoreState(state_of_log(log), f"{name}.{purpose}", [], 0)
         self._has_uuids = has_uuids and not _HAS_METADATA
         self._has_histories = purpose != "snapshots"
+        self._newest = ("", 0, 0)  # the stream, version and position of the event that was last selected
 
     def insert_events(self, stored_events: Sequence[persistence.StoredEvent], **kwargs: Any) -> Sequence[int] | None:
         with translating_errors():
@@ -49,10 +52,10 @@ class AggregateRecorder(persistence.AggregateRecorder):
         is_exact = (gt is None or after is not None) and (lte is None or last is not None)
         most = limit if is_exact and limit is not None else NO_LIMIT
         start, end = -1 if after is None else after, NO_LIMIT if last is None else last + 1
-        events = [
-            persistence.StoredEvent(**self._fields_of(each, originator_id))
-            for each in read(self._store, [(stream, (), ())], start, end, most, desc)
-        ]
+        found = read(self._store, [(stream, (), ())], start, end, most, desc)
+        events = [persistence.StoredEvent(**self._fields_of(each, originator_id)) for each in found]
+        has_newest = last is None and 0 < len(events) < most and not desc
+        self._newest = (stream, events[-1].originator_version, found[-1].position) if has_newest else ("", 0, 0)
         events.sort(key=lambda each: each.originator_version, reverse=desc)
         lowest, highest = -1 if gt is None else gt, NO_LIMIT if lte is None else lte
         return [each for each in events if lowest < each.originator_version <= highest][:limit]
@@ -64,7 +67,7 @@ class AggregateRecorder(persistence.AggregateRecorder):
     def _fields_of(self, stored: _core.StoredEvent, originator_id: UUID | str | None = None) -> dict[str, Any]:
         metadata = stored.metadata
         fields = {
-            "originator_id": originator_id or (UUID(stored.stream) if self._has_uuids else stored.stream),
+            "originator_id": originator_id or (_to_uuid(stored.stream) if self._has_uuids else stored.stream),
             "originator_version": int(metadata.pop(_VERSION)),
             "topic": stored.type,
             "state": stored.data,
@@ -77,6 +80,8 @@ class AggregateRecorder(persistence.AggregateRecorder):
         """An aggregate that was loaded before its erasure must not be saved, because it lacks its first events."""
         if first_version <= 1 or not self._has_histories:
             return ANY_VERSION
+        if (newest := self._newest)[:2] == (stream, first_version - 1):
+            return newest[2]
         if last := read(self._store, [(stream, (), ())], limit=1, desc=True):
             return last[0].position
         if was_erased(self._store, stream):
