@@ -23,7 +23,12 @@ static_assert(std::size(kZeros) >= kJournalBlockBytes);  // the padding is alway
 
 absl::Status FillWithZeros(File* file, int64_t bytes) {
   EVENTLOG_RETURN_IF_ERROR(file->Allocate(0, bytes));
-  EVENTLOG_RETURN_IF_ERROR(WriteZeros(file, 0, bytes));
+  // Linux caches a large write in large folios. Every later fsync of one block then processes its
+  // whole folio, which adds about 10 us for 256 KiB.
+  constexpr int64_t kBytesPerWrite = 16 << 10;
+  for (int64_t at = 0; at < bytes; at += kBytesPerWrite) {
+    EVENTLOG_RETURN_IF_ERROR(WriteZeros(file, at, std::min(at + kBytesPerWrite, bytes)));
+  }
   return file->SyncData();
 }
 
