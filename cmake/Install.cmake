@@ -78,7 +78,7 @@ configure_package_config_file(${PROJECT_SOURCE_DIR}/cmake/eventlogConfig.cmake.i
   ${PROJECT_BINARY_DIR}/eventlogConfig.cmake
   INSTALL_DESTINATION ${package_dir} NO_SET_AND_CHECK_MACRO)
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/eventlogConfigVersion.cmake
-  COMPATIBILITY SameMinorVersion)
+  COMPATIBILITY AnyNewerVersion)
 install(FILES
   ${PROJECT_BINARY_DIR}/eventlogConfig.cmake ${PROJECT_BINARY_DIR}/eventlogConfigVersion.cmake
   ${PROJECT_SOURCE_DIR}/cmake/FindLZ4.cmake ${PROJECT_SOURCE_DIR}/cmake/FindMariaDB.cmake

@@ -59,9 +59,9 @@ std::unique_ptr<SourceTask> PostgresOutbox(PostgresOutboxOptions options);
 // idempotent. Adding events requires only INSERT on the table.
 std::string PostgresOutboxSchema(std::string_view table = "eventlog_outbox");
 
-// Returns the SQL that upgrades a table created by commit 022beb8 to the current schema, with which
-// adding an event takes a third of the time. Run it as the table's owner, once no connector of that
-// commit reads the table. Pending events are kept, and the connector continues. It waits for
+// Returns the SQL that upgrades a table of the first schema (see docs/upgrading.md), after which
+// adding an event takes a third of the time. Run it as the table's owner, once the connector is
+// upgraded. Pending events are kept, and the connector continues. It waits for
 // transactions that have added events, and blocks new ones. As with any ALTER TABLE, PostgreSQL may
 // abort it or one of those transactions as a deadlock. It can be repeated.
 std::string PostgresOutboxUpgrade(std::string_view table = "eventlog_outbox");

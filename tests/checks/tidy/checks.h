@@ -45,6 +45,7 @@ Problems CheckTestNames(const Tree& tree);
 // documents.cc
 Problems CheckLinks(const Tree& tree);
 Problems CheckNamedPaths(const Tree& tree);
+Problems CheckNamedCommits(const Tree& tree);
 Problems CheckErrorsAreExplained(const Tree& tree);
 
 // public_comments.cc

@@ -160,7 +160,7 @@ Problems CheckNamedPaths(const Tree& tree) {
   const Paths paths = PathsOf(tree);
   Problems problems;
   for (const SourceFile& file : tree) {
-    const bool page = file.path.ends_with(".md") && file.path != "CHANGELOG.md";
+    const bool page = file.path.ends_with(".md");
     if (!page && !IsCode(file.path)) continue;
     const std::string text = page ? Prose(file.text) : SplitSource(file.text).comments;
     for (const auto& [at, path] : NamedPaths(text)) {
@@ -169,6 +169,29 @@ Problems CheckNamedPaths(const Tree& tree) {
       if (!exact || paths.contains(path)) continue;
       problems.push_back(
           Problem(file.path, LineOf(text, at), "no such path: " + std::string(path)));
+    }
+  }
+  return problems;
+}
+
+// A commit is a word of seven or eight hexadecimal digits that has both letters and digits.
+Problems CheckNamedCommits(const Tree& tree) {
+  Problems problems;
+  for (const SourceFile& file : tree) {
+    const bool is_page = file.path.ends_with(".md");
+    if (!is_page && !file.path.starts_with("include/")) continue;
+    if (file.path == "docs/upgrading.md" || file.path == "docs/format.md") continue;
+    const std::string text = is_page ? Prose(file.text) : SplitSource(file.text).comments;
+    for (std::size_t at = 0, end = 0; at < text.size(); at = ++end) {
+      while (end < text.size() && IsWordCharacter(text[end])) ++end;
+      const std::string word = text.substr(at, end - at);
+      if ((word.size() == 7 || word.size() == 8) &&
+          word.find_first_not_of("0123456789abcdef") == kNone &&
+          word.find_first_of("0123456789") != kNone && word.find_first_of("abcdef") != kNone) {
+        problems.push_back(
+            Problem(file.path, LineOf(text, at),
+                    "only docs/upgrading.md and docs/format.md name commits: " + word));
+      }
     }
   }
   return problems;
