@@ -145,7 +145,6 @@ while it kills and suspends processes.
 - **read**: reading works, and changes are rejected.
 - **standby**: the component can be started, and runs once the replica is the leader.
 - **no**: the feature is rejected.
-- **fault**: the feature works, except for a [known fault](#errors-and-known-faults).
 
 """
     names = ["memory", "disk", "owner", "guest", "read-only", "leader", "follower", "restored"]
@@ -161,7 +160,7 @@ while it kills and suspends processes.
                 exceptions += f"| {feature} | {mode} | {error and f'`{error}`'} | {note} |\n"
         page += f"| {feature} | {' | '.join(supports.values())} |\n"
     return page + """
-## Errors and known faults
+## Errors and notes
 
 A read-only log rejects with `READ_ONLY`, and a follower with `NOT_LEADER`, except as listed here. An error is an
 [`ErrorReason`](../operations.md#errors), a status code, or the error that a Kafka client receives.

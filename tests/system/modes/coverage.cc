@@ -6,8 +6,7 @@
 
 namespace eventlog::test::modes {
 
-std::optional<int64_t> Coverage::FewestChecks(std::size_t feature, Mode mode) const {
-  if (Features()[feature].in(mode).support == Cell::Support::kFault) return std::nullopt;
+int64_t Coverage::FewestChecks(std::size_t feature, Mode mode) const {
   int64_t fewest = INT64_MAX;
   for (std::size_t fault = 0; fault < kFaultNames.size(); ++fault) {
     if (!Applies(static_cast<Fault>(fault), mode)) continue;
@@ -42,9 +41,8 @@ std::string Coverage::ToString() const {
   for (std::size_t feature = 0; feature < Features().size(); ++feature) {
     text += fmt::format("\n{:<22}", Features()[feature].name);
     for (std::size_t mode = 0; mode < kModeNames.size(); ++mode) {
-      const auto fewest = FewestChecks(feature, static_cast<Mode>(mode));
-      text += fmt::format("{:>10}", fewest.has_value() ? std::to_string(*fewest) : "-");
-      for (std::size_t fault = 0; fewest.has_value() && fault < kFaultNames.size(); ++fault) {
+      text += fmt::format("{:>10}", FewestChecks(feature, static_cast<Mode>(mode)));
+      for (std::size_t fault = 0; fault < kFaultNames.size(); ++fault) {
         if (!Applies(static_cast<Fault>(fault), static_cast<Mode>(mode))) continue;
         ++combinations;
         seen += counts_[feature][mode][fault] > 0 ? 1 : 0;

@@ -4,7 +4,6 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include "system/modes/plan.h"
@@ -25,8 +24,8 @@ class Coverage {
   std::string ToString() const;
 
  private:
-  // Returns the count under the least frequent fault, or nothing for a cell with a known fault.
-  std::optional<int64_t> FewestChecks(std::size_t feature, Mode mode) const;
+  // Returns the count under the least frequent fault.
+  int64_t FewestChecks(std::size_t feature, Mode mode) const;
 
   using ByFault = std::array<int64_t, kFaultNames.size()>;
   std::array<std::array<ByFault, kModeNames.size()>, kMaxFeatures> counts_ = {};

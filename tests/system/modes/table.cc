@@ -20,7 +20,7 @@ std::size_t IndexIn(const Names& names, const std::string& name) {
 }
 
 std::vector<Feature> ReadTable() {
-  constexpr std::array<std::string_view, 5> kSupports = {"yes", "read", "standby", "no", "fault"};
+  constexpr std::array<std::string_view, 4> kSupports = {"yes", "read", "standby", "no"};
   std::vector<Feature> features;
   std::ifstream file(SourcePath("tests/system/modes/supported_modes.txt"));
   for (std::string line; std::getline(file, line);) {

@@ -19,7 +19,7 @@ inline constexpr std::array<std::string_view, 8> kModeNames = {
 inline std::string_view NameOf(Mode mode) { return kModeNames[static_cast<std::size_t>(mode)]; }
 
 struct Cell {
-  enum class Support { kYes, kRead, kStandby, kNo, kFault };
+  enum class Support { kYes, kRead, kStandby, kNo };
 
   // Whether `status` is the error of this cell.
   bool Names(const absl::Status& status) const;

@@ -2,7 +2,7 @@ cmake_minimum_required(VERSION 3.25)
 project(user LANGUAGES CXX)
 enable_testing()
 
-# Before 1.0, minor versions may be incompatible.
+# A request for a later version is rejected.
 find_package(eventlog 0.9 QUIET)
 if(eventlog_FOUND)
   message(FATAL_ERROR "version ${eventlog_VERSION} was accepted as 0.9")
