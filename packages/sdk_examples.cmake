@@ -4,7 +4,7 @@ cmake_minimum_required(VERSION 3.25)
 project(eventlog_examples LANGUAGES CXX)
 find_package(eventlog REQUIRED)
 
-foreach(name quickstart shop activity_tracking awaitable event_loop fault_injection in_memory_test
+foreach(name quickstart demo shop activity_tracking awaitable event_loop fault_injection in_memory_test
         job_queue log_aggregation order_service outbox_relay)
   add_executable(${name} ${name}.cc)
   target_link_libraries(${name} PRIVATE eventlog::event_store eventlog::testing)
