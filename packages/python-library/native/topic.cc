@@ -58,10 +58,12 @@ std::vector<int64_t> Extend(const Topic& topic, nb::handle items) {
 
 std::optional<ReadRecord> Latest(const Topic& topic, nb::handle key) {
   const Bytes bytes(key, "a key");
-  Record record = Run([&] { return topic.Latest(bytes.view()); });
-  if (!record.value.has_value()) return std::nullopt;
-  auto origin = NewOrigin(topic.name(), record.partition);
-  return ReadRecord(std::move(origin), std::move(record));
+  // Not through Run, because the moves of a Record are a tenth of a cached lookup.
+  absl::StatusOr<Record> record = Unlocked([&] { return topic.Latest(bytes.view()); });
+  Check(record.status());
+  if (!record->value.has_value()) return std::nullopt;
+  auto origin = NewOrigin(topic.name(), record->partition);
+  return std::optional<ReadRecord>(std::in_place, std::move(origin), *std::move(record));
 }
 
 int64_t Version(const Topic& topic, nb::handle key) {

@@ -14,12 +14,13 @@ _Types: TypeAlias = list[tuple[list[str | int], str]]
 _MICROSECOND = timedelta(microseconds=1)
 _DECODE_ERRORS = (ValueError, TypeError, LookupError, ArithmeticError, AttributeError, RecursionError)
 _decode_prefix = json.JSONDecoder().raw_decode
+_dump_plain = json.JSONEncoder().encode  # `json.dumps` without its checks of options
 
 
 def encode_call(args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
     """Raises `TypeError` for an unsupported type."""
     try:
-        return json.dumps([args, kwargs])
+        return _dump_plain([args, kwargs])
     except TypeError:
         types: _Types = []
         return json.dumps([*_to_json([args, kwargs], [], types), types])
