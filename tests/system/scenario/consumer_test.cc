@@ -374,17 +374,23 @@ TEST_CASE("a consumer reads added partitions from their beginning",
   Fill(*topic, 4, 3);
   // The group already has a committed offset in new partition 3.
   REQUIRE(log.Write(WriteBatch().CommitOffsets({.group = "g"}, {{"t", 3, 1}})).ok());
-  bool caught_up = false;
-  ByPartition added = PollNow(&*consumer, &caught_up);
+  // One poll returns only a part of the records if a checkpoint has moved them to several segments.
   // A guest's consumer receives the partitions of its group from the owner, asynchronously.
-  while (!log.is_owner() && !caught_up) added = PollNow(&*consumer, &caught_up);
-  CHECK(added == ByPartition{{2, {0, 1, 2}}, {3, {1, 2, 3}}});
-  CHECK(caught_up);
+  const auto poll_all = [](Consumer* reader) {
+    ByPartition all;
+    for (bool caught_up = false; !caught_up;) {
+      for (const auto& [partition, offsets] : PollNow(reader, &caught_up)) {
+        all[partition].insert(all[partition].end(), offsets.begin(), offsets.end());
+      }
+    }
+    return all;
+  };
+  CHECK(poll_all(&*consumer) == ByPartition{{2, {0, 1, 2}}, {3, {1, 2, 3}}});
   CHECK(consumer->Assignment() ==
         std::vector<TopicPartition>{{"t", 0}, {"t", 1}, {"t", 2}, {"t", 3}});
-  CHECK(PollNow(&*newest) == ByPartition{{2, {0, 1, 2}}, {3, {0, 1, 2, 3}}});
-  CHECK(PollNow(&*bounded) == ByPartition{{0, {0, 1}}});
-  CHECK(PollNow(&*assigned) == ByPartition{{0, {0, 1}}});
+  CHECK(poll_all(&*newest) == ByPartition{{2, {0, 1, 2}}, {3, {0, 1, 2, 3}}});
+  CHECK(poll_all(&*bounded) == ByPartition{{0, {0, 1}}});
+  CHECK(poll_all(&*assigned) == ByPartition{{0, {0, 1}}});
   CHECK(bounded->Assignment().size() == 1);
   Fill(*topic, 1, 1);
   CHECK(PollNow(&*consumer) == ByPartition{{1, {0}}});
