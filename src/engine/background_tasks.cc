@@ -121,7 +121,7 @@ absl::StatusOr<bool> BackgroundTasks::SealOlderThan(absl::Duration age) {
 // between.
 void BackgroundTasks::IndexKeys() {
   for (const auto& partition : log_.topics->Partitions()) {
-    if (partition->IndexKeys()) return ScheduleKeyIndexing();
+    if (partition->keys()->BuildNextIndex()) return ScheduleKeyIndexing();
   }
 }
 

@@ -74,7 +74,7 @@ absl::StatusOr<std::vector<AppendCondition>> Expectations::Conditions() const {
 
 absl::Status Expectations::AddManaged(std::vector<AppendCondition>* conditions) const {
   Partition* const partition = managed_.topic->partition(0).get();
-  EVENTLOG_RETURN_IF_ERROR(partition->FindKeyInMemory(0, kMaxOffset));  // loads the key table
+  EVENTLOG_RETURN_IF_ERROR(partition->keys()->FindInMemory(0, kMaxOffset));  // loads the key table
   const int64_t from = std::max<int64_t>(managed_.condition->from, 0);
   for (const absl::Span<const uint64_t> hashes : managed_.condition->selectors) {
     conditions->push_back(hashes.empty() ? AppendCondition{.partition = partition, .log_end = from}

@@ -21,7 +21,7 @@ absl::Status AwaitKey(Journal* journal, const std::shared_ptr<Partition>& partit
   for (;;) {
     EVENTLOG_ASSIGN_OR_RETURN(
         const NewestWithKey newest,
-        partition->FindKeyInMemory(hash, std::numeric_limits<int64_t>::max()));
+        partition->keys()->FindInMemory(hash, std::numeric_limits<int64_t>::max()));
     if (newest.found.offset < partition->high_watermark()) return absl::OkStatus();
     EVENTLOG_RETURN_IF_ERROR(AwaitPendingAppends(journal, partition));
   }

@@ -68,7 +68,7 @@ class KeySearch {
   // The offsets from `from` on at which the key has records in partitions other than `partition`.
   absl::StatusOr<std::set<int64_t>> OffsetsOutside(int32_t partition, int64_t from) const;
   // Waits until all pending appends of the key are visible or rejected. Fails like
-  // Partition::FindKeyInMemory.
+  // PartitionKeys::FindInMemory.
   absl::Status AwaitAppended() const;
   // Returns the newest visible record of the key, or nullopt. If `unchanged` is not null, adds
   // conditions to it with which an append can detect that the key was written after this lookup.

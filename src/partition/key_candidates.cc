@@ -12,7 +12,7 @@ absl::StatusOr<std::vector<KeyCandidate>> KeyLookup::FindCandidates(const KeyWin
   for (;;) {
     EVENTLOG_ASSIGN_OR_RETURN(
         const NewestWithKey newest,
-        partition_->FindKeyInMemory(hash_.hash, std::numeric_limits<int64_t>::max()));
+        partition_->keys()->FindInMemory(hash_.hash, std::numeric_limits<int64_t>::max()));
     KeyWindow indexed = window;
     indexed.end = std::min(window.end, newest.known_from);
     KeyWindow recent = window;
@@ -42,8 +42,8 @@ absl::StatusOr<bool> KeyLookup::AddRecent(const KeyWindow& window,
     offsets.clear();
     EVENTLOG_ASSIGN_OR_RETURN(
         const int64_t known_from,
-        partition_->FindAllInMemory(hash_.hash, begin, std::min(window.end, begin + step), &offsets,
-                                    window.backwards ? wanted : SIZE_MAX));
+        partition_->keys()->FindAllInMemory(hash_.hash, begin, std::min(window.end, begin + step),
+                                            &offsets, window.backwards ? wanted : SIZE_MAX));
     if (known_from > begin) return false;
     if (!window.backwards) std::reverse(offsets.begin(), offsets.end());
     offsets.resize(std::min(offsets.size(), wanted));
@@ -59,7 +59,7 @@ absl::StatusOr<bool> KeyLookup::AddIndexed(const KeyWindow& window,
     KeyWindow rest = window;
     rest.max_records -= found->size();
     const absl::Status read =
-        segment->Keys()->FindIn(hash_, rest, partition_->key_indexes(), &entries);
+        segment->Keys()->FindIn(hash_, rest, partition_->keys()->index_cache(), &entries);
     if (!read.ok()) return IndexFailed(segment, read);
     for (const KeyEntry& entry : entries) {
       found->push_back({segment->base_offset() + entry.offset_delta, entry.place});

@@ -105,7 +105,7 @@ absl::Status Partition::WriteStored(const std::vector<SealedBatch>& batches, int
   has_file_ = true;
   newest_append_ms_ = std::max(newest_append_ms_, now_ms);
   atomic_.bypassed = true;
-  keys_.reset();  // rebuild the key table later, because it lacks these records
+  keys_.Invalidate();  // rebuild the key table later, because it lacks these records
   journaled_end_ = batches.back().header.next_offset();
   ends_.SetLogEnd(journaled_end_);
   ends_.Publish(journaled_end_, &wakeups);

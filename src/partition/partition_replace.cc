@@ -32,13 +32,11 @@ absl::Status Partition::ReplaceSegments(absl::Span<const std::shared_ptr<Segment
     // Discard the key table if it covers the replaced segments. Compaction may have removed a key's
     // newest record, if that was a tombstone or belonged to an aborted transaction.
     MutexLock lock(&mutex_);
-    const bool has_old = keys_ != nullptr &&
-                         (!keys_->is_complete || keys_->table.begin() < old.back()->next_offset());
-    if (has_old) keys_.reset();
+    if (keys_.MayCoverBelow(old.back()->next_offset())) keys_.Invalidate();
   }
   // If a file cannot be deleted, RemoveBelowLogStart or the next recovery retries.
   segments_.DeleteRemoved().IgnoreError();
-  ScheduleKeyIndexing();
+  keys()->ScheduleIndexing();
   return absl::OkStatus();
 }
 

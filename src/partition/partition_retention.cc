@@ -47,7 +47,7 @@ absl::Status Partition::RemoveBelowLogStart() {
   absl::Status deleted = segments_.DeleteRemoved();
   if (removed.empty()) return deleted;
   RestorePlaceholder();
-  ScheduleKeyIndexing();
+  keys()->ScheduleIndexing();
   int64_t bytes = 0;
   for (const auto& segment : removed) bytes += segment->end_position();
   environment_.events->Push({.kind = LogEvent::Kind::kRetained,

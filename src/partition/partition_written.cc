@@ -30,10 +30,16 @@ int64_t SealedEnd(const WrittenPartition& written) {
   return written.segments.empty() ? written.log_start_offset : written.segments.back().next_offset;
 }
 
+// Segment reads return only whole batches. If a sealed batch extends past written.end_offset, its
+// visible records must therefore stay in the tail.
+bool PublishesAllSealed(const WrittenPartition& written) {
+  return written.end_offset >= SealedEnd(written);
+}
+
 // Removes the records that are read from segments from now on.
 void DropSealed(const WrittenPartition& written, Tail* tail) {
   const int64_t sealed_end = SealedEnd(written);
-  while (written.end_offset >= sealed_end && !tail->empty() &&
+  while (PublishesAllSealed(written) && !tail->empty() &&
          tail->oldest().end_offset() <= sealed_end) {
     tail->PopOldest(1);
   }
@@ -53,31 +59,15 @@ void DropSealed(const WrittenPartition& written, Tail* tail) {
 void Partition::PublishWritten(const WrittenPartition& written) {
   MutexLock segment_lock(&segment_mutex_);
   const int64_t cut = written.recovered_upto.value_or(high_watermark());
-  if (cut < high_watermark()) {
-    // The other process's recovery has truncated visible records. Store the new leader epoch first,
-    // because concurrent readers use it to detect the truncation.
-    MutexLock lock(&mutex_);
-    leader_epoch_.store(written.leader_epoch, std::memory_order_release);
-    ends_.Restart(std::min(log_start_offset(), cut), cut);
-  }
-  // Advance the log start offset first. A read from a segment that is about to disappear then fails
-  // with kBelowLogStart.
-  SetLogStart(std::min(written.log_start_offset, high_watermark()));
+  if (cut < high_watermark()) TruncateWritten(cut, written.leader_epoch);
   const uint64_t version = segments_version();
-  transactions_.Restart(written.transactions);
-  segments_.Follow(written.segments);
-  if (written.recovered_upto.has_value()) {  // recovery may have truncated and rewritten a file
-    for (const auto& segment : segments()) segment->DropLocator();
-  }
-  const int64_t sealed_end = SealedEnd(written);
-  // Segment reads return only whole batches. If a sealed batch extends past written.end_offset, its
-  // visible records must therefore stay in the tail.
-  const bool publishes_all_sealed = written.end_offset >= sealed_end;
+  FollowSegments(written);
   const auto has_key_table = [this] {
     MutexLock lock(&mutex_);
-    return keys_ != nullptr;
+    return keys_.has_table();
   };
-  const bool extends_keys = publishes_all_sealed && cut < sealed_end && has_key_table();
+  const bool extends_keys =
+      PublishesAllSealed(written) && cut < SealedEnd(written) && has_key_table();
   const auto sealed_keys = extends_keys ? ReadSealedKeys(*this, cut) : std::nullopt;
   Wakeups wakeups;
   {
@@ -88,37 +78,64 @@ void Partition::PublishWritten(const WrittenPartition& written) {
     if (leader_epoch_.exchange(written.leader_epoch) != written.leader_epoch) {
       ends_.waiters()->NotifyLocked(&wakeups);
     }
-    int64_t next = ends_.log_end();
-    if (written.recovered_upto.has_value()) {
-      tail_.Clear();
-      keys_.reset();
-      next = std::min(next, sealed_end);
-    }
-    const auto skip_to = [&](int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-      if (offset <= next) return;
-      keys_.reset();  // the key table does not cover the skipped records
-      next = offset;
-    };
-    if (keys_ != nullptr && sealed_keys.has_value() && sealed_keys->begin() == next) {
-      keys_->table.AddAll(*sealed_keys);
-      next = sealed_end;
-    }
-    if (publishes_all_sealed) skip_to(sealed_end);
-    for (const JournalFrame& frame : written.frames) {
-      if (frame.end_offset() <= next) continue;
-      skip_to(frame.first_offset);
-      AddWritten(frame, next);
-      next = frame.end_offset();
-    }
-    skip_to(std::max(written.end_offset, written.log_start_offset));
-    if (next > ends_.log_end()) {
-      ends_.SetLogEnd(next);
-      Publish(next, &wakeups);
+    const int64_t end = AddFrames(written, sealed_keys);
+    if (end > ends_.log_end()) {
+      ends_.SetLogEnd(end);
+      Publish(end, &wakeups);
     }
     if (written.log_start_offset > log_start_offset()) ends_.SetLogStart(written.log_start_offset);
     DropSealed(written, &tail_);
   }
-  if (segments_version() != version) ForgetKeysBefore(kMaxOffset);
+  if (segments_version() != version) keys()->ForgetBefore(kMaxOffset);
+}
+
+// Hides the visible records from `end` on, which the other process's recovery has truncated.
+void Partition::TruncateWritten(int64_t end, int32_t leader_epoch) {
+  MutexLock lock(&mutex_);
+  // Store the leader epoch first, because concurrent readers use it to detect the truncation.
+  leader_epoch_.store(leader_epoch, std::memory_order_release);
+  ends_.Restart(std::min(log_start_offset(), end), end);
+}
+
+void Partition::FollowSegments(const WrittenPartition& written) {
+  // Advance the log start offset first. A read from a segment that is about to disappear then fails
+  // with kBelowLogStart.
+  SetLogStart(std::min(written.log_start_offset, high_watermark()));
+  transactions_.Restart(written.transactions);
+  segments_.Follow(written.segments);
+  if (written.recovered_upto.has_value()) {  // recovery may have truncated and rewritten a file
+    for (const auto& segment : segments()) segment->DropLocator();
+  }
+}
+
+// Adds the records that are in no segment to the tail, and the keys of all new records to the key
+// table. Returns the offset after the last new record.
+int64_t Partition::AddFrames(const WrittenPartition& written,
+                             const std::optional<KeyTable>& sealed_keys) {
+  const int64_t sealed_end = SealedEnd(written);
+  int64_t next = ends_.log_end();
+  if (written.recovered_upto.has_value()) {
+    tail_.Clear();
+    keys_.Invalidate();
+    next = std::min(next, sealed_end);
+  }
+  const auto skip_to = [&](int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    if (offset <= next) return;
+    keys_.Invalidate();  // the key table does not cover the skipped records
+    next = offset;
+  };
+  if (sealed_keys.has_value() && sealed_keys->begin() == next && keys_.AddAll(*sealed_keys)) {
+    next = sealed_end;
+  }
+  if (PublishesAllSealed(written)) skip_to(sealed_end);
+  for (const JournalFrame& frame : written.frames) {
+    if (frame.end_offset() <= next) continue;
+    skip_to(frame.first_offset);
+    AddWritten(frame, next);
+    next = frame.end_offset();
+  }
+  skip_to(std::max(written.end_offset, written.log_start_offset));
+  return next;
 }
 
 absl::Status Partition::WhyUnreadable() const {
@@ -140,7 +157,7 @@ void Partition::AddWritten(const JournalFrame& frame, int64_t from) {
     const int64_t timestamp_ms = TimestampAt(frame.base_timestamp_ms, encoded.timestamp_delta_ms);
     const std::size_t position =
         tail_.Append(record, timestamp_ms, offset, frame.leader_epoch, room, /*append_ms=*/0);
-    NoteKey(record, offset, position);
+    keys_.Add(record, offset, position);
   }
 }
 

@@ -11,7 +11,7 @@ inline constexpr int kMaxFunctionLines = 70;
 inline constexpr int kMaxColumns = 100;
 inline constexpr int kMaxOptions = 15;
 inline constexpr int kMaxMethods = 80;
-inline constexpr int kMaxPartitionMethods = 133;  // the only exception; it must not grow
+inline constexpr int kMaxPartitionMethods = 123;  // the only exception; it must not grow
 inline constexpr int kMaxEngineFiles = 3;
 
 // layers.cc

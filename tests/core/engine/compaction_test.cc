@@ -278,7 +278,7 @@ TEST_CASE("compaction continues past a corrupt segment but keeps the tombstones 
   for (int i = 0; i < 100; ++i) compacted.Append(std::to_string(i % 10), std::to_string(i));
   compacted.Delete("gone");
   REQUIRE(compacted.partition()->BeginSegment().ok());
-  while (indexed && compacted.partition()->IndexKeys()) {
+  while (indexed && compacted.partition()->keys()->BuildNextIndex()) {
   }
   const std::shared_ptr<Segment> damaged = compacted.partition()->segments()[2];
   auto file = compacted.memory.OpenFile(damaged->path(), FileSystem::Open::kExisting);
