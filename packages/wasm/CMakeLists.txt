@@ -33,8 +33,8 @@ include(libraries.cmake)
 # are excluded: src/components/wasm replaces the parts of them that a memory log needs.
 set(linux
   base/checksum_avx2 io/secret_file
-  client/log_backup engine/engine_read_only engine/engine_shared engine/log_tailer
-  engine/partition_tailer
+  client/log_backup engine/engine_read_only engine/engine_shared tailing/log_tailer
+  tailing/partition_tailer
   net/standby_thread net/frame_client net/listener net/loop net/tcp_link net/tcp_transport net/tls
   console/event_stores security/digest)
 list(JOIN linux | linux)
@@ -46,7 +46,11 @@ foreach(folder client engine catalog group partition journal segment format io b
 endforeach()
 foreach(folder IN LISTS folders kafka ITEMS ${components}/kafka ${components}/net
         ${components}/text)
-  file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cc)
+  set(patterns ${folder}/*.cc)
+  if(folder STREQUAL ${src}/engine)
+    list(APPEND patterns ${folder}/*/*.cc)
+  endif()
+  file(GLOB sources CONFIGURE_DEPENDS ${patterns})
   list(FILTER sources EXCLUDE REGEX "/(${linux})\\.cc$")
   if(sources)
     target_sources(broker PRIVATE ${sources})

@@ -11,7 +11,7 @@
 #include "client/handle_access.h"
 #include "client/original_records.h"
 #include "client/redriven_jobs.h"
-#include "engine/job_outcomes.h"
+#include "engine/queues/job_outcomes.h"
 #include "eventlog/dead_letter.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "client/handle_access.h"
-#include "engine/job_outcomes.h"
-#include "engine/topic_state.h"
+#include "engine/queues/job_outcomes.h"
+#include "engine/topics/topic_state.h"
 #include "eventlog/dead_jobs.h"
 #include "eventlog/status_macros.h"
 

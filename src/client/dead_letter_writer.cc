@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "client/fetcher.h"
 #include "client/record_pins.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "eventlog/status_macros.h"
 
 namespace eventlog::inline v1::internal {

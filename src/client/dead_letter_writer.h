@@ -4,8 +4,8 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "engine/acknowledgements.h"
-#include "engine/queues.h"
+#include "engine/queues/acknowledgements.h"
+#include "engine/queues/queues.h"
 
 namespace eventlog::inline v1::internal {
 

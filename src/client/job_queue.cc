@@ -9,7 +9,7 @@
 #include "client/handle_access.h"
 #include "client/job_scanner.h"
 #include "engine/call.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1 {

@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "client/record_pins.h"
 #include "engine/call.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 
 namespace eventlog::inline v1::internal {
 namespace {

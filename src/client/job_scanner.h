@@ -11,7 +11,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "client/fetcher.h"
-#include "engine/job_outcomes.h"
+#include "engine/queues/job_outcomes.h"
 #include "eventlog/job_queue.h"
 
 namespace eventlog::inline v1::internal {

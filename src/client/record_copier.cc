@@ -4,7 +4,7 @@
 #include <memory>
 #include <string_view>
 
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "format/records_access.h"
 
 namespace eventlog::inline v1::internal {

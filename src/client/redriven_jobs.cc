@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "client/handle_access.h"
 #include "client/job_scanner.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "eventlog/dead_letter.h"
 #include "eventlog/status_macros.h"
 

@@ -16,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "base/log_time.h"
 #include "engine/engine.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "group/share_groups.h"
 
 namespace eventlog::inline v1::internal {

@@ -1,11 +1,22 @@
+# The parts in the subfolders call each other, so they are one layer and one unit of the build.
 target_sources(eventlog PRIVATE
-  acknowledgements.cc appender.cc background_tasks.cc call.cc dead_letter.cc
-  engine_read_only.cc expectations.cc group_offsets.cc guest_sends.cc hand_over.cc key_placement.cc
-  key_search.cc local_mutations.cc log_tailer.cc metrics.cc notifier.cc offset_records.cc
-  open_topics.cc partition_tailer.cc partitioned_records.cc partitioner.cc queues.cc record_check.cc
-  replica_applier.cc replica_copier.cc replicator.cc role.cc scheduler.cc send_queue.cc sender.cc
-  topic_state.cc version_collisions.cc write.cc write_batch_state.cc)
+  call.cc engine_read_only.cc local_mutations.cc metrics.cc notifier.cc role.cc
+  append/appender.cc append/partitioned_records.cc append/partitioner.cc append/record_check.cc
+  append/write.cc append/write_batch_state.cc
+  keys/expectations.cc keys/key_placement.cc keys/key_search.cc keys/version_collisions.cc
+  maintenance/background_tasks.cc maintenance/scheduler.cc
+  offsets/group_offsets.cc offsets/offset_records.cc
+  queues/acknowledgements.cc queues/dead_letter.cc queues/queues.cc
+  replicas/replica_applier.cc replicas/replica_copier.cc replicas/replicator.cc
+  send/guest_sends.cc send/send_queue.cc send/sender.cc
+  storage/hand_over.cc
+  tailing/log_tailer.cc tailing/partition_tailer.cc
+  topics/open_topics.cc topics/topic_state.cc)
 target_sources(eventlog_cold PRIVATE
-  checkpointed_topic.cc compactor.cc destroy.cc engine.cc engine_shared.cc eraser.cc
-  job_outcomes.cc locked_directory.cc log_loader.cc log_options.cc log_storage.cc queues_jobs.cc
-  recovery.cc retention_manager.cc retention_rules.cc topic_manager.cc checkpointer.cc)
+  engine.cc engine_shared.cc log_options.cc
+  maintenance/checkpointer.cc maintenance/compactor.cc maintenance/eraser.cc
+  maintenance/retention_manager.cc maintenance/retention_rules.cc
+  queues/job_outcomes.cc queues/queues_jobs.cc
+  storage/destroy.cc storage/locked_directory.cc storage/log_loader.cc storage/log_storage.cc
+  storage/recovery.cc
+  topics/checkpointed_topic.cc topics/topic_manager.cc)

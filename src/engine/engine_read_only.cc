@@ -5,7 +5,7 @@
 
 #include "base/error.h"
 #include "engine/engine.h"
-#include "engine/log_tailer.h"
+#include "engine/tailing/log_tailer.h"
 #include "io/posix_file_system.h"
 #include "io/read_only_files.h"
 

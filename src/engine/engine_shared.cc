@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "engine/engine.h"
-#include "engine/log_tailer.h"
+#include "engine/tailing/log_tailer.h"
 #include "eventlog/status_macros.h"
 #include "io/switched_files.h"
 

@@ -5,16 +5,16 @@
 #include <functional>
 
 #include "base/error.h"
-#include "engine/expectations.h"
-#include "engine/partitioned_records.h"
-#include "engine/topic_state.h"
+#include "engine/append/partitioned_records.h"
+#include "engine/keys/expectations.h"
+#include "engine/topics/topic_state.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {
 
 absl::Status LocalMutations::CheckWritable() const {
-  EVENTLOG_RETURN_IF_ERROR(log_.role->CheckWritable());
-  return log_.health->Check();
+  EVENTLOG_RETURN_IF_ERROR(environment_.role->CheckWritable());
+  return environment_.health->Check();
 }
 
 absl::Status LocalMutations::AppendAll(const TopicState& topic,
@@ -22,7 +22,7 @@ absl::Status LocalMutations::AppendAll(const TopicState& topic,
                                        absl::Span<const ProducerRecord> records,
                                        const LogMoment& now,
                                        std::vector<RecordMetadata>* metadata) const {
-  const Appender& appender = *log_.writes.appender;
+  const Appender& appender = *environment_.writes.appender;
   if (AreAllEqual(partitions)) {
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t offset,
                               appender.Append(topic, partitions[0], records, now));
@@ -34,7 +34,7 @@ absl::Status LocalMutations::AppendAll(const TopicState& topic,
     partitioned.Add(topic, partitions[i], records[i], i);
   }
   std::vector<WritePart> parts = partitioned.Parts();
-  Expectations expectations(log_.writes.storage->journal());
+  Expectations expectations(environment_.writes.storage->journal());
   partitioned.AddTo(&expectations, parts);
   EVENTLOG_RETURN_IF_ERROR(
       appender.AppendToSeveral(topic, absl::MakeSpan(parts), expectations, now));
@@ -45,7 +45,7 @@ absl::Status LocalMutations::AppendAll(const TopicState& topic,
 absl::Status LocalMutations::Write(const WriteBatchState& batch,
                                    std::vector<RecordMetadata>* metadata) const {
   if (batch.size() == 0) return absl::OkStatus();
-  BatchWrite write(log_.writes, batch);
+  BatchWrite write(environment_.writes, batch);
   EVENTLOG_RETURN_IF_ERROR(write.Prepare());
   EVENTLOG_RETURN_IF_ERROR(write.Run());
   return write.Finish(metadata);
@@ -67,13 +67,14 @@ absl::Status LocalMutations::DeleteRecords(const TopicState& topic, int32_t part
                               *topic.name(), partition, offset, high_watermark)),
         offset < 0 ? found->log_start_offset() : high_watermark);
   }
-  EVENTLOG_RETURN_IF_ERROR(log_.retention->DeleteRecords(topic.partition(partition), offset));
-  EVENTLOG_RETURN_IF_ERROR(log_.eraser->EraseDeletedSegments(*found));
+  EVENTLOG_RETURN_IF_ERROR(
+      environment_.retention->DeleteRecords(topic.partition(partition), offset));
+  EVENTLOG_RETURN_IF_ERROR(environment_.eraser->EraseDeletedSegments(*found));
   return topic.CheckNotDeleted();  // the topic may have been deleted concurrently
 }
 
 absl::Status LocalMutations::Compact(const TopicState& topic) const {
-  if (!log_.role->writes_files()) return ReadOnlyError();
+  if (!environment_.role->writes_files()) return ReadOnlyError();
   if (topic.is_managed()) {
     return MakeError(ErrorReason::kInvalidOption, "an event store cannot be compacted");
   }
@@ -83,9 +84,9 @@ absl::Status LocalMutations::Compact(const TopicState& topic) const {
         "topic " + *topic.name() + " is not compacted: set TopicOptions::cleanup_policy");
   }
   for (const auto& partition : topic.partitions()) {
-    EVENTLOG_RETURN_IF_ERROR(log_.compactor->Compact(partition).status());
+    EVENTLOG_RETURN_IF_ERROR(environment_.compactor->Compact(partition).status());
   }
-  EVENTLOG_RETURN_IF_ERROR(log_.eraser->Erase());
+  EVENTLOG_RETURN_IF_ERROR(environment_.eraser->Erase());
   return topic.CheckNotDeleted();  // the topic may have been deleted concurrently
 }
 
@@ -99,15 +100,16 @@ absl::Status LocalMutations::EraseRecords(const TopicState& topic,
     return MakeError(ErrorReason::kInvalidOption,
                      "the offsets to erase must be ascending and exist in a managed topic");
   }
-  EVENTLOG_RETURN_IF_ERROR(log_.compactor->RemoveRecords(topic, offsets));
-  return log_.eraser->Erase();
+  EVENTLOG_RETURN_IF_ERROR(environment_.compactor->RemoveRecords(topic, offsets));
+  return environment_.eraser->Erase();
 }
 
 absl::Status LocalMutations::RunMaintenance(absl::Duration budget) const {
-  if (log_.role->get() == Role::kReader) return log_.role->tailer()->RunMaintenance();
-  log_.sender->RunDue(budget);
-  log_.scheduler->RunDue(budget);
-  return log_.health->Check();
+  if (environment_.role->get() == Role::kReader)
+    return environment_.role->tailer()->RunMaintenance();
+  environment_.sender->RunDue(budget);
+  environment_.scheduler->RunDue(budget);
+  return environment_.health->Check();
 }
 
 }  // namespace eventlog::inline v1::internal

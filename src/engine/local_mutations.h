@@ -7,15 +7,15 @@
 #include <utility>
 #include <vector>
 
-#include "engine/compactor.h"
-#include "engine/eraser.h"
+#include "engine/append/write.h"
+#include "engine/maintenance/compactor.h"
+#include "engine/maintenance/eraser.h"
+#include "engine/maintenance/retention_manager.h"
+#include "engine/maintenance/scheduler.h"
 #include "engine/mutations.h"
-#include "engine/retention_manager.h"
 #include "engine/role.h"
-#include "engine/scheduler.h"
-#include "engine/sender.h"
-#include "engine/topic_manager.h"
-#include "engine/write.h"
+#include "engine/send/sender.h"
+#include "engine/topics/topic_manager.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -35,16 +35,16 @@ struct MutationsEnvironment {
 // See Mutations for the contract of each method.
 class LocalMutations {
  public:
-  explicit LocalMutations(const MutationsEnvironment& environment) : log_(environment) {}
+  explicit LocalMutations(const MutationsEnvironment& environment) : environment_(environment) {}
 
   // For the owner of a shared log, which runs the writes of several guests together.
-  const WriteEnvironment& write_environment() const { return log_.writes; }
+  const WriteEnvironment& write_environment() const { return environment_.writes; }
 
   absl::Status CheckWritable() const;
-  absl::Status PrepareSend() const { return log_.writes.appender->EnsureJournalSpace(); }
+  absl::Status PrepareSend() const { return environment_.writes.appender->EnsureJournalSpace(); }
   absl::StatusOr<int64_t> Append(const TopicState& topic, int32_t partition,
                                  const ProducerRecord& record, const LogMoment& now) const {
-    return log_.writes.appender->Append(topic, partition, {&record, 1}, now);
+    return environment_.writes.appender->Append(topic, partition, {&record, 1}, now);
   }
   absl::Status AppendAll(const TopicState& topic, absl::Span<const int32_t> partitions,
                          absl::Span<const ProducerRecord> records, const LogMoment& now,
@@ -54,13 +54,13 @@ class LocalMutations {
   absl::StatusOr<std::shared_ptr<TopicState>> OpenTopic(std::string_view name,
                                                         const TopicOptions& options,
                                                         bool must_be_new) const {
-    return log_.topic_manager->OpenTopic(name, options, must_be_new);
+    return environment_.topic_manager->OpenTopic(name, options, must_be_new);
   }
   absl::Status AlterTopic(std::string_view name, const TopicOptions& options) const {
-    return log_.topic_manager->AlterTopic(name, options);
+    return environment_.topic_manager->AlterTopic(name, options);
   }
   absl::Status DeleteTopic(std::string_view name) const {
-    return log_.topic_manager->DeleteTopic(name);
+    return environment_.topic_manager->DeleteTopic(name);
   }
   absl::Status DeleteRecords(const TopicState& topic, int32_t partition, int64_t offset) const;
   absl::Status Compact(const TopicState& topic) const;
@@ -69,46 +69,51 @@ class LocalMutations {
 
   absl::Status Commit(const ConsumerGroupMetadata& member,
                       std::vector<TopicPartitionOffset> offsets, WaitPolicy /*wait_policy*/) const {
-    return log_.writes.groups->Commit({member.group, std::move(offsets)});
+    return environment_.writes.groups->Commit({member.group, std::move(offsets)});
   }
   absl::Status AlterOffsets(std::string_view group,
                             absl::Span<const TopicPartitionOffset> offsets) const {
-    return log_.writes.groups->Alter(group, offsets);
+    return environment_.writes.groups->Alter(group, offsets);
   }
   absl::Status DeleteGroup(std::string_view group) const {
-    return log_.writes.groups->DeleteGroup(group);
+    return environment_.writes.groups->DeleteGroup(group);
   }
   absl::StatusOr<GroupDescription> DescribeGroup(std::string_view group) const {
-    return log_.writes.groups->Describe(group);
+    return environment_.writes.groups->Describe(group);
   }
 
-  absl::Status Accept(const HeldRecord& job) const { return log_.writes.queues->Accept(job); }
+  absl::Status Accept(const HeldRecord& job) const {
+    return environment_.writes.queues->Accept(job);
+  }
   absl::Status Release(const HeldRecord& job, const ShareRetries& retries,
                        absl::Duration delay) const {
-    return log_.writes.queues->Release(job, retries, delay);
+    return environment_.writes.queues->Release(job, retries, delay);
   }
   absl::Status Reject(const HeldRecord& job, const RecordView& record,
                       std::string_view dead_letter_topic, const Rejection& why) const {
-    return log_.writes.queues->Reject(job, record, dead_letter_topic, why);
+    return environment_.writes.queues->Reject(job, record, dead_letter_topic, why);
   }
   absl::Status GiveBack(const HeldRecord& job, absl::Duration delay) const {
-    return log_.writes.queues->GiveBack(job, delay);
+    return environment_.writes.queues->GiveBack(job, delay);
   }
-  absl::Status Exempt(const HeldRecord& job) const { return log_.writes.queues->Exempt(job); }
+  absl::Status Exempt(const HeldRecord& job) const {
+    return environment_.writes.queues->Exempt(job);
+  }
   absl::StatusOr<std::vector<JobRange>> ListJobs(const JobQuery& query,
                                                  const TopicState& topic) const {
-    return log_.writes.queues->ListJobs(query, topic, log_.role->CheckWritable().ok());
+    return environment_.writes.queues->ListJobs(query, topic,
+                                                environment_.role->CheckWritable().ok());
   }
   absl::StatusOr<int64_t> CancelJobs(std::string_view group,
                                      const std::shared_ptr<TopicState>& topic, int32_t partition,
                                      absl::Span<const NamedJob> jobs) const {
-    EVENTLOG_RETURN_IF_ERROR(log_.role->CheckWritable());
-    log_.writes.groups->AwaitGuests();  // they reclaim the jobs that they are running
-    return log_.writes.queues->CancelJobs(group, topic, partition, jobs);
+    EVENTLOG_RETURN_IF_ERROR(environment_.role->CheckWritable());
+    environment_.writes.groups->AwaitGuests();  // they reclaim the jobs that they are running
+    return environment_.writes.queues->CancelJobs(group, topic, partition, jobs);
   }
 
  private:
-  const MutationsEnvironment log_;
+  const MutationsEnvironment environment_;
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -14,7 +14,7 @@
 #include "base/utf8.h"
 #include "engine/call.h"
 #include "engine/engine.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "fmt/ranges.h"
 
 namespace eventlog::inline v1::internal {

@@ -18,8 +18,8 @@
 #include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "base/log_time.h"
-#include "engine/acknowledgements.h"
-#include "engine/job_outcomes.h"
+#include "engine/queues/acknowledgements.h"
+#include "engine/queues/job_outcomes.h"
 #include "eventlog/log.h"
 
 namespace eventlog::inline v1::internal {

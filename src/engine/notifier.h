@@ -8,7 +8,7 @@
 #include "base/event_queue.h"
 #include "base/health.h"
 #include "base/mutex.h"
-#include "engine/scheduler.h"
+#include "engine/maintenance/scheduler.h"
 #include "partition/partition.h"
 #include "partition/wait_set.h"
 

@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 #include "engine/sharing.h"
-#include "engine/tailer.h"
+#include "engine/tailing/tailer.h"
 
 namespace eventlog::inline v1::internal {
 

@@ -6,7 +6,7 @@
 #include "catalog/topic_config.h"
 #include "client/handle_access.h"
 #include "engine/call.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 
 namespace eventlog::inline v1::internal {
 

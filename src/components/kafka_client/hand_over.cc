@@ -1,4 +1,4 @@
-#include "engine/hand_over.h"
+#include "engine/storage/hand_over.h"
 
 #include <string>
 

@@ -9,7 +9,7 @@
 #include "client/consumer_state.h"
 #include "client/handle_access.h"
 #include "client/producer_state.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "eventlog/kafka_client.h"
 #include "fmt/format.h"
 #include "kafka_client/groups.h"

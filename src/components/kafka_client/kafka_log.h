@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "engine/append/write_batch_state.h"
 #include "engine/cluster_handles.h"
-#include "engine/write_batch_state.h"
 #include "kafka_client/session.h"
 
 namespace eventlog::inline v1::kafka_client {

@@ -4,7 +4,7 @@
 
 #include "base/callback_scope.h"
 #include "base/error.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "fmt/format.h"
 #include "kafka_client/produce.h"
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "engine/append/record_check.h"
 #include "engine/cluster_handles.h"
-#include "engine/record_check.h"
 #include "kafka_client/session.h"
 #include "kafka_client/topics.h"
 

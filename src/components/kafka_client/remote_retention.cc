@@ -8,7 +8,7 @@
 
 #include "client/handle_access.h"
 #include "engine/call.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "eventlog/clock.h"
 #include "fmt/format.h"
 

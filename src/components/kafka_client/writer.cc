@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "fmt/format.h"
 #include "kafka_client/kafka_topic.h"
 

@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/mutex.h"
-#include "engine/write_batch_state.h"
+#include "engine/append/write_batch_state.h"
 #include "eventlog/record.h"
 #include "kafka_client/transactional_producer.h"
 

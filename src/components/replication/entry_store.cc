@@ -9,8 +9,8 @@
 #include "base/error.h"
 #include "engine/engine.h"
 #include "engine/log_options.h"
-#include "engine/replay.h"
-#include "engine/topic_state.h"
+#include "engine/topics/replay.h"
+#include "engine/topics/topic_state.h"
 #include "format/preamble.h"
 #include "partition/append_wait.h"
 

@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "base/assert.h"
 #include "base/mutex.h"
-#include "engine/scheduler.h"
+#include "engine/maintenance/scheduler.h"
 #include "replication/own_coordinator.h"
 #include "replication/turns.h"
 

@@ -29,7 +29,7 @@
 #include "absl/time/time.h"
 #include "base/mutex.h"
 #include "engine/engine.h"
-#include "engine/scheduler.h"
+#include "engine/maintenance/scheduler.h"
 #include "eventlog/replica.h"
 #include "format/change.h"
 #include "replication/copy_source.h"

@@ -8,7 +8,7 @@
 
 #include "absl/time/time.h"
 #include "base/mutex.h"
-#include "engine/scheduler.h"
+#include "engine/maintenance/scheduler.h"
 #include "eventlog/clock.h"
 
 namespace eventlog::inline v1::internal {

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "base/error.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 

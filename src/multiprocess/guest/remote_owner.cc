@@ -9,7 +9,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "fmt/format.h"
 #include "multiprocess/guest/guest_worker.h"
 #include "multiprocess/protocol/request_traits.h"

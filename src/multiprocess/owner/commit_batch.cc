@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/error.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "multiprocess/owner/admin_requests.h"
 
 namespace eventlog::inline v1::internal::multiprocess {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
+#include "engine/append/write.h"
 #include "engine/engine.h"
-#include "engine/write.h"
 #include "multiprocess/protocol/messages.h"
 #include "partition/append_wait.h"
 #include "partition/receipt.h"

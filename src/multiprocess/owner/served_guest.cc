@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/error.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "format/records_access.h"
 #include "multiprocess/protocol/claim_jobs.h"
 

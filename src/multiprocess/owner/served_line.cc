@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "base/monotonic.h"
-#include "engine/offset_records.h"
+#include "engine/offsets/offset_records.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 

@@ -1,6 +1,6 @@
 #include "multiprocess/protocol/claim_jobs.h"
 
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "eventlog/status_macros.h"
 
 namespace eventlog::inline v1::internal::multiprocess {

@@ -27,7 +27,7 @@
 #include "absl/time/time.h"
 #include "base/event_queue.h"
 #include "base/uuid.h"
-#include "engine/managed_condition.h"
+#include "engine/keys/managed_condition.h"
 #include "engine/sharing.h"
 #include "eventlog/log.h"
 #include "group/memberships.h"

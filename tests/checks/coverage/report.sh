@@ -12,7 +12,7 @@ shopt -s nullglob
 readonly build=$1
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../.."
 
-readonly complete='src/(base/bytes|catalog/checkpoint_file|format/.*|engine/recovery|group/offset_store'\
+readonly complete='src/(base/bytes|catalog/checkpoint_file|format/.*|engine/storage/recovery|group/offset_store'\
 '|journal/journal_reader|partition/(partition_recovery|segment_repair)'\
 '|segment/(batch_reader|segment_scan))[.]cc$'
 

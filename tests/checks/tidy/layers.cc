@@ -82,6 +82,7 @@ constexpr std::string_view kHiddenDependencies[] = {"fmt", "xxhash.h", "lz4.h", 
                                                     "lz4hc.h"};
 
 const Layer* FindLayer(std::string_view folder) {
+  if (folder.starts_with("engine/")) folder = "engine";  // its parts call each other
   const auto* found = std::find_if(std::begin(kLayers), std::end(kLayers),
                                    [&](const Layer& layer) { return layer.folder == folder; });
   return found == std::end(kLayers) ? nullptr : found;

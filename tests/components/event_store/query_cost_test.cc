@@ -5,7 +5,7 @@
 
 #include "client/handle_access.h"
 #include "components/event_store/stores.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "event_store/event_format.h"
 #include "partition/selector_search.h"
 #include "support/temp_dir.h"

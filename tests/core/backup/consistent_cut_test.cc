@@ -15,7 +15,7 @@
 #include "base/bytes.h"
 #include "client/handle_access.h"
 #include "engine/engine.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "format/arena_chunk.h"

@@ -3,7 +3,7 @@
 
 #include "client/handle_access.h"
 #include "engine/cluster_handles.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "eventlog/eventlog.h"
 #include "support/catch.h"
 

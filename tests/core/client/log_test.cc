@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "client/handle_access.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "support/catch.h"

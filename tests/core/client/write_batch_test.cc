@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "client/handle_access.h"
-#include "engine/write_batch_state.h"
+#include "engine/append/write_batch_state.h"
 #include "eventlog/log.h"
 #include "support/catch.h"
 

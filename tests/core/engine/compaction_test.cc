@@ -5,7 +5,7 @@
 
 #include "client/handle_access.h"
 #include "engine/engine.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/manual_clock.h"

@@ -1,4 +1,4 @@
-#include "engine/destroy.h"
+#include "engine/storage/destroy.h"
 
 #include "base/error.h"
 #include "eventlog/eventlog.h"

@@ -1,9 +1,9 @@
-#include "engine/key_placement.h"
+#include "engine/keys/key_placement.h"
 
 #include <string>
 
 #include "client/handle_access.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "support/catch.h"
 #include "support/worlds.h"
 

@@ -1,4 +1,4 @@
-#include "engine/partitioner.h"
+#include "engine/append/partitioner.h"
 
 #include <array>
 #include <cstddef>

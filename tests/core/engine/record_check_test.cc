@@ -1,4 +1,4 @@
-#include "engine/record_check.h"
+#include "engine/append/record_check.h"
 
 #include <string>
 

@@ -1,4 +1,4 @@
-#include "engine/recovery.h"
+#include "engine/storage/recovery.h"
 
 #include <map>
 

@@ -1,5 +1,5 @@
 // Tests that applying a leader's committed changes produces an identical log on a follower.
-#include "engine/replicas.h"
+#include "engine/replicas/replicas.h"
 
 #include <random>
 

@@ -1,5 +1,5 @@
 // All tests in this file check [promise:retention].
-#include "engine/retention_rules.h"
+#include "engine/maintenance/retention_rules.h"
 
 #include <vector>
 

@@ -1,4 +1,4 @@
-#include "engine/scheduler.h"
+#include "engine/maintenance/scheduler.h"
 
 #include <signal.h>
 

@@ -1,4 +1,4 @@
-#include "engine/send_queue.h"
+#include "engine/send/send_queue.h"
 
 #include <string>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "engine/sender.h"
+#include "engine/send/sender.h"
 
 #include <atomic>
 #include <memory>
@@ -9,7 +9,7 @@
 #include "base/callback_scope.h"
 #include "base/error.h"
 #include "client/handle_access.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/manual_clock.h"

@@ -1,4 +1,4 @@
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 
 #include "base/error.h"
 #include "client/handle_access.h"

@@ -1,4 +1,4 @@
-#include "engine/write_batch_state.h"
+#include "engine/append/write_batch_state.h"
 
 #include <string>
 #include <vector>

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "engine/destroy.h"
+#include "engine/storage/destroy.h"
 #include "eventlog/errors.h"
 #include "eventlog/log.h"
 #include "eventlog/testing/fault_file_system.h"

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/destroy.h"
+#include "engine/storage/destroy.h"
 #include "eventlog/errors.h"
 #include "eventlog/log.h"
 #include "eventlog/testing/fault_file_system.h"

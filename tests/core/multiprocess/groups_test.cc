@@ -5,8 +5,8 @@
 #include "client/handle_access.h"
 #include "core/multiprocess/processes.h"
 #include "engine/engine.h"
-#include "engine/offset_records.h"
-#include "engine/topic_state.h"
+#include "engine/offsets/offset_records.h"
+#include "engine/topics/topic_state.h"
 
 namespace eventlog::test {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "client/handle_access.h"
 #include "core/multiprocess/processes.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 
 namespace eventlog::test {
 namespace {

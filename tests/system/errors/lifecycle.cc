@@ -9,7 +9,7 @@
 #include <optional>
 #include <thread>
 
-#include "engine/hand_over.h"
+#include "engine/storage/hand_over.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "support/catch.h"
 #include "support/child_process.h"

@@ -1,6 +1,6 @@
 // Input: the text of a job ID.
 #include "base/error.h"
-#include "engine/job_outcomes.h"
+#include "engine/queues/job_outcomes.h"
 #include "system/fuzz/target.h"
 
 namespace eventlog::test {

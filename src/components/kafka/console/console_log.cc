@@ -5,7 +5,7 @@
 
 #include "client/handle_access.h"
 #include "engine/call.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "eventlog/errors.h"
 #include "eventlog/status_macros.h"
 #include "format/transactions.h"

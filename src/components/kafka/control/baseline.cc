@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "engine/call.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "eventlog/status_macros.h"
 #include "kafka/topics/topic_access.h"
 

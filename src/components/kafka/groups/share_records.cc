@@ -7,9 +7,9 @@
 
 #include "catalog/topic_config.h"
 #include "client/dead_letter_writer.h"
-#include "engine/acknowledgements.h"
+#include "engine/append/write_batch_state.h"
 #include "engine/call.h"
-#include "engine/write_batch_state.h"
+#include "engine/queues/acknowledgements.h"
 #include "eventlog/dead_letter.h"
 #include "eventlog/errors.h"
 #include "eventlog/status_macros.h"

@@ -6,8 +6,8 @@
 
 #include "base/error.h"
 #include "engine/call.h"
-#include "engine/replay.h"
-#include "engine/topic_state.h"
+#include "engine/topics/replay.h"
+#include "engine/topics/topic_state.h"
 
 namespace eventlog::inline v1::kafka {
 namespace {

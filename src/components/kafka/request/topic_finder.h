@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "base/mutex.h"
 #include "engine/engine.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "kafka/protocol/error_code.h"
 #include "kafka/protocol/wire.h"
 

@@ -1,6 +1,6 @@
 #include "kafka/topics/former_topics.h"
 
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 
 namespace eventlog::inline v1::kafka {
 

@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "engine/engine.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "kafka/protocol/data_messages.h"
 #include "partition/append_wait.h"
 

@@ -11,7 +11,7 @@
 #include "base/mutex.h"
 #include "catalog/topic_config.h"
 #include "engine/engine.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "kafka/request/topic_finder.h"
 
 namespace eventlog::inline v1::kafka {

@@ -9,7 +9,7 @@
 #include "client/consumer_state.h"
 #include "client/handle_access.h"
 #include "engine/call.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "eventlog/errors.h"
 #include "fmt/format.h"
 #include "format/record.h"

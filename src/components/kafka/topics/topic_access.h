@@ -11,8 +11,8 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "catalog/topic_config.h"
+#include "engine/append/record_check.h"
 #include "engine/engine.h"
-#include "engine/record_check.h"
 #include "eventlog/consumer.h"
 #include "eventlog/topic.h"
 

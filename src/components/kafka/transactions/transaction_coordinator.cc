@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/error.h"
-#include "engine/topic_state.h"
+#include "engine/topics/topic_state.h"
 #include "kafka/request/topic_finder.h"
 
 namespace eventlog::inline v1::kafka {

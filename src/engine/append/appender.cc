@@ -1,0 +1,160 @@
+#include "engine/append/appender.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "engine/topics/topic_state.h"
+#include "eventlog/status_macros.h"
+#include "format/record_views.h"
+#include "partition/append_wait.h"
+#include "partition/atomic_write.h"
+
+namespace eventlog::inline v1::internal {
+
+absl::Status Appender::EnsureJournalSpace() const {
+  EVENTLOG_RETURN_IF_ERROR(environment_.role->CheckWritable());
+  return environment_.tasks->BeforeAppend();
+}
+
+absl::StatusOr<int64_t> Appender::Append(const TopicState& topic, int32_t partition,
+                                         absl::Span<const ProducerRecord> records,
+                                         const LogMoment& now) const {
+  EVENTLOG_RETURN_IF_ERROR(topic.CheckNotDeleted());
+  const bool needs_replicas = topic.needs_replicas();
+  if (needs_replicas) EVENTLOG_RETURN_IF_ERROR(environment_.replicator->AwaitReplicas(topic));
+  EVENTLOG_RETURN_IF_ERROR(EnsureJournalSpace());
+  const auto& target = topic.partition(partition);
+  const bool expects = std::any_of(records.begin(), records.end(), HasExpectation);
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const Appended appended,
+      expects ? AppendExpected(topic, partition, records, now) : target->Append(records, now));
+  EVENTLOG_RETURN_IF_ERROR(AwaitAppend(journal(), target, appended));
+  if (needs_replicas) {
+    const absl::Status replicated = environment_.replicator->CheckReplicated(topic);
+    if (!replicated.ok()) return WithActualOffset(replicated, appended.first_offset);
+  }
+  return appended.first_offset;
+}
+
+absl::StatusOr<int64_t> Appender::AppendEncoded(const TopicState& topic, int32_t partition,
+                                                const EncodedBatch& batch,
+                                                const LogMoment& now) const {
+  EVENTLOG_ASSIGN_OR_RETURN(const Appended appended, BeginEncoded(topic, partition, batch, now));
+  EVENTLOG_RETURN_IF_ERROR(AwaitAppend(journal(), topic.partition(partition), appended));
+  const absl::Status replicated = environment_.replicator->CheckReplicated(topic);
+  if (!replicated.ok()) return WithActualOffset(replicated, appended.first_offset);
+  return appended.first_offset;
+}
+
+absl::StatusOr<Appended> Appender::BeginEncoded(const TopicState& topic, int32_t partition,
+                                                const EncodedBatch& batch, const LogMoment& now,
+                                                const Appended& after) const {
+  EVENTLOG_RETURN_IF_ERROR(topic.CheckNotDeleted());
+  EVENTLOG_RETURN_IF_ERROR(environment_.replicator->AwaitReplicas(topic));
+  EVENTLOG_RETURN_IF_ERROR(EnsureJournalSpace());
+  Partition* const target = topic.partition(partition).get();
+  if (environment_.storage->kind() != LogKind::kReplicated)
+    return target->AppendEncoded(batch, now, after);
+  // A follower may lack the client's codec, so a replicated log stores the uncompressed records.
+  if (!HasClientFields(batch.header)) {
+    return target->Append(ToProducerRecords(batch.records, batch.header.base_timestamp_ms), now);
+  }
+  EncodedBatch plain = {.header = batch.header, .records = batch.records};
+  plain.header.attributes &= kAppendTime;
+  plain.header.kafka_crc = 0;
+  return target->AppendEncoded(plain, now, after);
+}
+
+absl::StatusOr<Appended> Appender::BeginAppend(const TopicState& topic, int32_t partition,
+                                               absl::Span<const ProducerRecord> records,
+                                               const LogMoment& now, Receipt* receipt) const {
+  EVENTLOG_RETURN_IF_ERROR(environment_.replicator->AwaitReplicas(topic));
+  EVENTLOG_RETURN_IF_ERROR(EnsureJournalSpace());
+  return AppendExpected(topic, partition, records, now, receipt);
+}
+
+absl::StatusOr<Appended> Appender::AppendExpected(const TopicState& topic, int32_t partition,
+                                                  absl::Span<const ProducerRecord> records,
+                                                  const LogMoment& now, Receipt* receipt) const {
+  Expectations expectations(journal());
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    expectations.Add(topic, partition, records, i, i);
+  }
+  Appended appended;
+  const auto append = [&](absl::Span<const AppendCondition> conditions) -> absl::Status {
+    EVENTLOG_ASSIGN_OR_RETURN(
+        appended, topic.partition(partition)->Append(records, now, conditions, receipt));
+    return absl::OkStatus();
+  };
+  EVENTLOG_RETURN_IF_ERROR(expectations.Append(append));
+  return appended;
+}
+
+absl::Status Appender::AppendToSeveral(const TopicState& topic, absl::Span<WritePart> parts,
+                                       const Expectations& expectations,
+                                       const LogMoment& now) const {
+  EVENTLOG_RETURN_IF_ERROR(topic.CheckNotDeleted());
+  EVENTLOG_RETURN_IF_ERROR(environment_.replicator->AwaitReplicas(topic));
+  EVENTLOG_RETURN_IF_ERROR(EnsureJournalSpace());
+  EVENTLOG_RETURN_IF_ERROR(AppendAndAwait(parts, expectations, now));
+  return environment_.replicator->CheckReplicated(topic);
+}
+
+// If the append to one partition fails, this function still waits for the records that it has
+// already appended to other partitions.
+absl::Status Appender::AppendAndAwait(absl::Span<WritePart> parts, const Expectations& expectations,
+                                      const LogMoment& now) const {
+  std::vector<PendingAppend> pending;
+  pending.reserve(parts.size());
+  if (!expectations.empty()) {
+    EVENTLOG_RETURN_IF_ERROR(expectations.Append([&](absl::Span<const AppendCondition> conditions) {
+      return Partition::AppendTogether(parts, now, conditions);
+    }));
+    for (const WritePart& part : parts) {
+      pending.push_back({part.partition, part.appended()});
+    }
+    return AwaitAppends(journal(), pending);
+  }
+  for (const WritePart& part : parts) {
+    EVENTLOG_RETURN_IF_ERROR(part.partition->EnsureSegmentFile());
+  }
+  absl::Status status;
+  for (WritePart& part : parts) {
+    auto appended = part.partition->Append(part.records, now);
+    status = appended.status();
+    if (!status.ok()) break;
+    part.first_offset = appended->first_offset;
+    pending.push_back({part.partition, *std::move(appended)});
+  }
+  const absl::Status acknowledged = AwaitAppends(journal(), pending);
+  return status.ok() ? acknowledged : status;
+}
+
+absl::Status Appender::WriteParts(std::vector<WritePart>* parts, const Expectations& expectations,
+                                  const LogMoment& now, bool sync) const {
+  EVENTLOG_RETURN_IF_ERROR(EnsureJournalSpace());
+  // A memory log does not survive a crash, so its writes need not be atomic.
+  if (environment_.storage->kind() == LogKind::kMemory || parts->empty()) {
+    return AppendAndAwait(absl::MakeSpan(*parts), expectations, now);
+  }
+  return expectations.Append([&](absl::Span<const AppendCondition> conditions) -> absl::Status {
+    const auto write = NewAtomicWrite(*parts, now, sync, conditions);
+    EVENTLOG_RETURN_IF_ERROR(write->Run(journal()));
+    *parts = write->parts();
+    return absl::OkStatus();
+  });
+}
+
+std::shared_ptr<AtomicWrite> NewAtomicWrite(const std::vector<WritePart>& parts,
+                                            const LogMoment& now, bool sync,
+                                            absl::Span<const AppendCondition> conditions) {
+  // A topic's durability may have changed since the caller checked it.
+  const bool needs_sync = sync || std::any_of(parts.begin(), parts.end(), [](const auto& part) {
+                            return part.partition->NeedsSync();
+                          });
+  return std::make_shared<AtomicWrite>(parts, now, needs_sync,
+                                       std::vector(conditions.begin(), conditions.end()));
+}
+
+}  // namespace eventlog::inline v1::internal

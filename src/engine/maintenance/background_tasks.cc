@@ -1,0 +1,130 @@
+#include "engine/maintenance/background_tasks.h"
+
+#include <algorithm>
+#include <memory>
+#include <vector>
+
+#include "eventlog/status_macros.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+// Delay between a segment roll and the retention check that follows it. The delay limits the rate
+// of checkpoints, because each retention check that deletes records makes a checkpoint.
+constexpr absl::Duration kAfterRoll = absl::Seconds(1);
+
+}  // namespace
+
+// The tasks ignore errors: either the log is now poisoned, or the next run retries.
+BackgroundTasks::BackgroundTasks(const TasksEnvironment& environment)
+    : environment_(environment),
+      checkpoint_task_(environment_.scheduler->Add([this] { MakeCheckpoint(); })),
+      seal_task_(environment_.scheduler->Add([this] { SealAged(); })),
+      journal_task_(environment_.scheduler->Add([this] { MaintainJournal(); })),
+      keys_task_(environment_.scheduler->Add([this] { IndexKeys(); })),
+      writeback_task_(environment_.scheduler->Add(
+          [this] { environment_.storage->files()->StartWriteback(); })) {}
+
+// The journal itself never rejects records for being full. Its size is bounded only because every
+// append first calls this function.
+absl::Status BackgroundTasks::BeforeAppend() {
+  if (environment_.options->memory) {
+    // A memory log gains no durability from sealing batches. It seals them only if a topic has a
+    // retention limit, because retention deletes whole segments.
+    if (environment_.retention->is_needed()) ScheduleAging();
+    ScheduleAfterRoll();
+    return absl::OkStatus();
+  }
+  const JournalFiles& files = journal()->files();
+  if (journal()->IsFull() || files.MustReuse()) {
+    EVENTLOG_RETURN_IF_ERROR(environment_.checkpointer->FreeFullJournal());
+  }
+  if (environment_.checkpointer->IsJournalAtTarget() || files.WantsSpare()) {
+    environment_.scheduler->Schedule(journal_task_, absl::ZeroDuration());
+  }
+  ScheduleAging();
+  return absl::OkStatus();
+}
+
+void BackgroundTasks::ScheduleFor(const TopicConfig& config) {
+  // A memory log seals batches only for retention.
+  if (environment_.retention->ScheduleFor(config) && environment_.options->memory) ScheduleAging();
+}
+
+// Schedules the tasks that later seal new records and make a checkpoint. Call it before writing.
+void BackgroundTasks::ScheduleAging() {
+  ScheduleAfterRoll();
+  if (!written_since_aging_.load(std::memory_order_relaxed)) written_since_aging_.store(true);
+  // Both atomics use sequentially consistent ordering, here and in SealAged. So either SealAged
+  // sees written_since_aging_ set, or this thread sees aging_scheduled_ cleared. One of the two
+  // then schedules the tasks.
+  if (aging_scheduled_.load() || aging_scheduled_.exchange(true)) return;
+  ScheduleAgingTasks();
+}
+
+void BackgroundTasks::ScheduleAgingTasks() {
+  environment_.scheduler->Schedule(seal_task_, environment_.options->tuning.batch_age);
+  ScheduleCheckpoint();
+}
+
+void BackgroundTasks::ScheduleAfterRoll() {
+  std::atomic<bool>& rolled = environment_.partition_events->rolled;
+  if (!rolled.load(std::memory_order_relaxed) || !rolled.exchange(false)) return;
+  // In a memory log, the checkpoint task deletes old records of the internal topics.
+  if (environment_.options->memory) environment_.scheduler->Schedule(checkpoint_task_, kAfterRoll);
+  const std::vector<std::shared_ptr<Partition>> partitions = environment_.topics->Partitions();
+  if (std::any_of(partitions.begin(), partitions.end(),
+                  [](const auto& partition) { return partition->config().has_keys; })) {
+    ScheduleKeyIndexing();
+  }
+  environment_.retention->ScheduleWithin(kAfterRoll);
+}
+
+void BackgroundTasks::MakeCheckpoint() {
+  // Make the next append schedule the next checkpoint, even if the seal task is still pending.
+  aging_scheduled_.store(false);
+  // Retry after a full disk. A large journal shrinks at a checkpoint once the log is idle.
+  const bool again =
+      !environment_.checkpointer->Make().ok() || journal()->files().bytes() > kSmallJournalBytes;
+  if (again && !environment_.health->poisoned()) ScheduleCheckpoint();
+}
+
+void BackgroundTasks::MaintainJournal() {
+  if (environment_.health->poisoned()) return;
+  static_cast<void>(environment_.checkpointer->FreeJournalAtTarget());
+  journal()->PrepareSpare();
+}
+
+void BackgroundTasks::SealAged() {
+  aging_scheduled_.store(false);
+  const bool written = written_since_aging_.exchange(false);
+  const absl::StatusOr<bool> left = SealOlderThan(environment_.options->tuning.batch_age);
+  // Schedule another run for batches that are not yet old enough to seal, because there may be no
+  // further append that would schedule it.
+  const bool again = written || !left.ok() || *left;
+  if (again && !environment_.health->poisoned() && !aging_scheduled_.exchange(true))
+    ScheduleAgingTasks();
+}
+
+absl::StatusOr<bool> BackgroundTasks::SealOlderThan(absl::Duration age) {
+  EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
+  const std::vector<std::shared_ptr<Partition>> partitions = environment_.topics->Partitions();
+  std::vector<absl::StatusOr<bool>> left(partitions.size(), false);
+  const auto seal = [&](std::size_t i) {
+    if (!environment_.health->poisoned()) left[i] = partitions[i]->SealOlderThan(age);
+    return absl::OkStatus();  // a failure must not block the other partitions
+  };
+  EVENTLOG_RETURN_IF_ERROR(environment_.role->ForEachPartition(partitions.size(), seal));
+  for (const absl::StatusOr<bool>& each : left) EVENTLOG_RETURN_IF_ERROR(each);
+  return std::any_of(left.begin(), left.end(), [](const auto& each) { return *each; });
+}
+
+// Builds the key index of one segment and then reschedules itself, so that other tasks can run in
+// between.
+void BackgroundTasks::IndexKeys() {
+  for (const auto& partition : environment_.topics->Partitions()) {
+    if (partition->keys()->BuildNextIndex()) return ScheduleKeyIndexing();
+  }
+}
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,246 @@
+#include "engine/maintenance/checkpointer.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+
+#include "base/error.h"
+#include "catalog/checkpoint_file.h"
+#include "engine/storage/recovery.h"
+#include "format/file_names.h"
+#include "partition/carry_over.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+constexpr int64_t kClosedJournalBytes = 1 << 20;
+
+}  // namespace
+
+Checkpointer::Checkpointer(CheckpointerEnvironment environment)
+    : environment_(std::move(environment)),
+      target_(environment_.options->tuning.journal_bytes, Now()) {}
+
+void Checkpointer::OpenFile() {
+  file_ = std::make_unique<ReplacedFile>(environment_.storage->monitored_files(),
+                                         CheckpointPath(environment_.options->directory));
+}
+
+void Checkpointer::Adopt(const Checkpoint& checkpoint) {
+  generation_ = checkpoint.generation;
+  leader_epoch_ = checkpoint.leader_epoch;
+}
+
+absl::Status Checkpointer::Make() {
+  return environment_.options->memory ? TrimInternalTopicsInMemory() : MakeWith({});
+}
+
+absl::Status Checkpointer::MakeWith(absl::Span<const LogStart> log_starts) {
+  if (!environment_.role->writes_files()) return ReadOnlyError();
+  FairMutexLock lock(&mutex_);
+  return MakeLocked(Purpose::kOrdinary, log_starts);
+}
+
+absl::Status Checkpointer::MakeLast() {
+  FairMutexLock lock(&mutex_);
+  return MakeLocked(Purpose::kClose, {});
+}
+
+absl::Status Checkpointer::FreeFullJournal() {
+  FairMutexLock lock(&mutex_);
+  if (journal()->IsFull()) return MakeLocked(Purpose::kFreeJournal, {});
+  if (!journal()->files().MustReuse()) return absl::OkStatus();  // another thread has freed it
+  absl::Status freed = MakeLocked(Purpose::kFreeJournal, {});
+  if (!IsRefusal(freed)) return freed;
+  journal()->NoteReuseAttempt();  // the current file may still have room for records
+  return absl::OkStatus();
+}
+
+absl::Status Checkpointer::FreeJournalAtTarget() {
+  FairMutexLock lock(&mutex_);
+  const JournalFiles& files = journal()->files();
+  const bool is_due = IsJournalAtTarget() &&
+                      target_.NeedsCheckpoint(files.live_bytes(), files.limit_bytes(), Now());
+  return is_due ? MakeLocked(Purpose::kFreeJournal, {}) : absl::OkStatus();
+}
+
+int64_t Checkpointer::JournalBytesAfter(Purpose purpose) {
+  if (purpose == Purpose::kClose) return kClosedJournalBytes;
+  const bool is_idle = purpose == Purpose::kOrdinary && target_.LowerIfIdle(Now());
+  return is_idle ? kSmallJournalBytes : INT64_MAX;
+}
+
+// Fsyncs the journal and marks the position at which recovery will start. Then seals the records
+// before that position into segments, except those that are written to the journal again (see
+// partition/carry_over.h).
+absl::StatusOr<Journal::Mark> Checkpointer::MarkAndSeal(
+    const std::vector<std::shared_ptr<Partition>>& partitions, int64_t max_carried_bytes) {
+  CarryOver carried(partitions, max_carried_bytes);
+  if (carried.bytes() > 0) journal()->PrepareRoom(carried.group_bytes());
+  EVENTLOG_ASSIGN_OR_RETURN(const Journal::Mark mark,
+                            journal()->SyncAndMark([&](GroupBuilder* group, int64_t room) {
+                              carried.Collect(group, room);
+                            }));
+  const auto& unsealed = mark.carried ? carried.left() : partitions;
+  const auto seal = [&](std::size_t i) { return unsealed[i]->SealAll(); };
+  EVENTLOG_RETURN_IF_ERROR(environment_.role->ForEachPartition(unsealed.size(), seal));
+  return mark;
+}
+
+// The order of the steps matters (R11):
+// 1. Snapshot the committed offsets and the state of share groups.
+// 2. Fsync the journal, and mark the position at which recovery will start.
+// 3. Seal the records before that position, unless they are written to the journal again.
+// 4. Fsync the segments and directories.
+// 5. Replace the checkpoint file.
+// 6. Free the journal files before the marked position.
+absl::Status Checkpointer::MakeLocked(Purpose purpose, absl::Span<const LogStart> log_starts) {
+  EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
+  const absl::Duration begun = Now();
+  const int64_t max_carried_bytes =
+      purpose == Purpose::kFreeJournal ? journal()->max_carried_bytes() : 0;
+  const int64_t journal_bytes = JournalBytesAfter(purpose);
+  journal()->PrepareShrink(journal_bytes);
+  Checkpoint checkpoint;
+  for (CheckpointedTopic* each : environment_.checkpointed) each->Snapshot(&checkpoint);
+  const std::vector<std::shared_ptr<Partition>> partitions = environment_.topics->Partitions();
+  EVENTLOG_ASSIGN_OR_RETURN(const Journal::Mark mark, MarkAndSeal(partitions, max_carried_bytes));
+
+  checkpoint.log_id = environment_.storage->catalog()->log_id();
+  checkpoint.generation = generation_;
+  checkpoint.leader_epoch = leader_epoch_;
+  checkpoint.made = environment_.time->Now();
+  StartFrom(mark, &checkpoint);
+  std::map<const Partition*, int64_t> log_start_of;
+  for (const LogStart& start : log_starts) log_start_of[start.partition.get()] = start.offset;
+  const std::vector<LogStart> internal_starts = InternalLogStarts(&checkpoint);
+  for (const LogStart& start : internal_starts) log_start_of[start.partition.get()] = start.offset;
+  checkpoint.partitions.resize(partitions.size());
+  const auto sync = [&](std::size_t i) {
+    const auto start = log_start_of.find(partitions[i].get());
+    EVENTLOG_ASSIGN_OR_RETURN(
+        checkpoint.partitions[i],
+        partitions[i]->SyncForCheckpoint(start == log_start_of.end() ? 0 : start->second));
+    return absl::OkStatus();
+  };
+  EVENTLOG_RETURN_IF_ERROR(environment_.role->ForEachPartition(partitions.size(), sync));
+  EVENTLOG_RETURN_IF_ERROR(journal()->NoteWatermarks());  // R22
+  EVENTLOG_RETURN_IF_ERROR(Replace(checkpoint));
+  journal()->FreeBelow(mark);
+  target_.NoteCheckpoint(begun, Now());
+  bool may_compact = false;
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    const bool has_more = partitions[i]->NoteCheckpoint(checkpoint.partitions[i]);
+    may_compact = may_compact || (has_more && partitions[i]->config().is_compacted);
+  }
+  if (may_compact) environment_.schedule_compaction();
+  // Do not delete free journal files if this checkpoint was made because the journal was filling
+  // up. The ongoing writes will reuse them.
+  if (purpose != Purpose::kFreeJournal) journal()->Shrink(journal_bytes);
+  for (const LogStart& start : log_starts) start.partition->SetLogStart(start.offset);
+  for (const LogStart& start : internal_starts) {
+    start.partition->SetLogStart(start.offset);
+    // If a segment cannot be removed now, the next checkpoint or recovery removes it.
+    static_cast<void>(start.partition->RemoveBelowLogStart());
+  }
+  return absl::OkStatus();
+}
+
+std::vector<LogStart> Checkpointer::InternalLogStarts(const Checkpoint* checkpoint) const {
+  std::vector<LogStart> all;
+  for (const CheckpointedTopic* each : environment_.checkpointed) {
+    for (LogStart& start : each->Covered(checkpoint)) all.push_back(std::move(start));
+  }
+  return all;
+}
+
+// Deletes the old records of the internal topics in a memory log. Such a log has no checkpoints and
+// is never recovered, so a record can be deleted as soon as it is applied to the state in memory.
+absl::Status Checkpointer::TrimInternalTopicsInMemory() {
+  absl::Status status;
+  for (const LogStart& start : InternalLogStarts(nullptr)) {
+    if (start.offset > start.partition->log_start_offset()) status.Update(DeleteBelow({&start, 1}));
+    status.Update(start.partition->RemoveBelowLogStart());
+  }
+  return status;
+}
+
+absl::Status Checkpointer::Replace(const Checkpoint& checkpoint) {
+  const ChangeTable::MetadataChange announced(environment_.storage->changes());
+  absl::Status written = WriteCheckpoint(file_.get(), checkpoint);
+  if (written.ok() || IsRefusal(written)) return written;
+  return environment_.health->Poison(Health::Failure::kSegment, written);
+}
+
+// The new checkpoint no longer references the deleted segments. Failing to remove a file is not an
+// error, because its records are already inaccessible.
+absl::Status Checkpointer::DeleteBelow(absl::Span<const LogStart> log_starts) {
+  if (environment_.options->memory) {
+    for (const LogStart& start : log_starts) {
+      EVENTLOG_RETURN_IF_ERROR(start.partition->SealAll());
+      start.partition->SetLogStart(start.offset);
+    }
+  } else {
+    EVENTLOG_RETURN_IF_ERROR(
+        environment_.storage->WithReserve([&] { return CheckpointLogStarts(log_starts); }));
+  }
+  for (const LogStart& start : log_starts) start.partition->RemoveBelowLogStart().IgnoreError();
+  return absl::OkStatus();
+}
+
+absl::Status Checkpointer::CheckpointLogStarts(absl::Span<const LogStart> log_starts) {
+  absl::Status advanced = MakeWith(log_starts);
+  if (!IsDiskFull(advanced)) return advanced;
+  // The disk is too full for a new checkpoint. Delete the segments that can be deleted without one,
+  // which may free enough space, and retry.
+  EVENTLOG_RETURN_IF_ERROR(AdvanceBelowCheckpoint(log_starts));
+  return MakeWith(log_starts);
+}
+
+// Rewrites the current checkpoint with higher log start offsets and no other change. The checkpoint
+// remains valid, because the segments and journal files that it relies on still exist.
+absl::Status Checkpointer::AdvanceBelowCheckpoint(absl::Span<const LogStart> log_starts) {
+  std::vector<LogStart> advanced;
+  {
+    FairMutexLock lock(&mutex_);
+    EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
+    EVENTLOG_ASSIGN_OR_RETURN(
+        Checkpoint checkpoint,
+        ReadCheckpoint(environment_.storage->monitored_files(), environment_.options->directory));
+    for (PartitionCheckpoint& entry : checkpoint.partitions) {
+      for (const LogStart& start : log_starts) {
+        const PartitionName& name = start.partition->name();
+        const int64_t offset = std::min(start.offset, entry.segment_base_offset);
+        if (name.topic_id != entry.topic_id || name.identity.partition != entry.partition ||
+            offset <= entry.log_start_offset) {
+          continue;
+        }
+        entry.log_start_offset = offset;
+        advanced.push_back({start.partition, offset});
+      }
+    }
+    if (advanced.empty()) return absl::OkStatus();
+    EVENTLOG_RETURN_IF_ERROR(Replace(checkpoint));
+    for (const LogStart& start : advanced) start.partition->SetLogStart(start.offset);
+  }
+  absl::Status status;
+  for (const LogStart& start : advanced) status.Update(start.partition->RemoveBelowLogStart());
+  return status;
+}
+
+absl::Status Checkpointer::RaiseLeaderEpoch(int32_t leader_epoch) {
+  FairMutexLock lock(&mutex_);
+  if (leader_epoch <= leader_epoch_) return absl::OkStatus();
+  const int32_t before = std::exchange(leader_epoch_, leader_epoch);
+  absl::Status stored = MakeGuarded();
+  if (IsDiskFull(stored)) {  // rewrite the current checkpoint, which needs no extra space
+    auto current =
+        ReadCheckpoint(environment_.storage->file_system(), environment_.options->directory);
+    if (current.ok()) current->leader_epoch = leader_epoch;
+    stored = current.ok() ? Replace(*current) : current.status();
+  }
+  if (!stored.ok()) leader_epoch_ = before;  // so that a retry makes the checkpoint
+  return stored;
+}
+
+}  // namespace eventlog::inline v1::internal

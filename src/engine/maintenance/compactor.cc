@@ -1,0 +1,179 @@
+#include "engine/maintenance/compactor.h"
+
+#include "base/error.h"
+#include "engine/call.h"
+#include "engine/keys/key_search.h"
+#include "engine/topics/topic_state.h"
+#include "format/file_names.h"
+#include "io/durable_file.h"
+#include "partition/record_removal.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+constexpr int64_t kStepBytes = 1 << 20;        // takes about a millisecond
+constexpr int64_t kBytesPerSecond = 64 << 20;  // read rate of background compaction
+// That rate increases by this multiple of the rate at which compacted topics grow. A compaction
+// reads new records twice, and also the older records.
+constexpr int64_t kCreditPerByte = 4;
+// Delay before retrying after an error, such as a full disk.
+constexpr int64_t kRetryAfterMs = 60'000;
+
+// Deletes the replaced segments and the drafts that an earlier process could not delete, and that
+// may contain erased records. No rewrite of the partition may be in progress.
+absl::Status RemoveStrayFiles(FileSystem* file_system, const Partition& partition) {
+  const std::string& directory = partition.name().directory;
+  const auto names = file_system->List(directory);
+  if (!names.ok()) return absl::IsNotFound(names.status()) ? absl::OkStatus() : names.status();
+  std::vector<std::string> paths;
+  for (const SegmentName& replaced : FindSegments(*names).replaced) {
+    paths.push_back(SegmentPath(directory, replaced));
+  }
+  for (const std::string& name : *names) {
+    if (!name.ends_with(kTemporarySuffix)) continue;
+    const auto draft = ParseSegmentName(name.substr(0, name.size() - kTemporarySuffix.size()));
+    if (draft.has_value() && draft->is_replacement()) paths.push_back(directory + "/" + name);
+  }
+  for (const std::string& path : paths) EVENTLOG_RETURN_IF_ERROR(RemoveIfExists(file_system, path));
+  return paths.empty() ? absl::OkStatus() : file_system->SyncDirectory(directory);
+}
+
+}  // namespace
+
+Compactor::Compactor(const CompactorEnvironment& environment)
+    : environment_(environment), task_(environment_.scheduler->Add([this] { DoStep(); })) {}
+
+// Compaction keeps a tombstone as long as another partition has a value for the same key. Without
+// the tombstone, key lookups would return that deleted value again.
+std::unique_ptr<Compaction> Compactor::NewCompaction(const std::shared_ptr<Partition>& partition,
+                                                     bool everything) const {
+  const PartitionName& name = partition->name();
+  return std::make_unique<Compaction>(
+      partition, environment_.storage->files(), environment_.time, everything,
+      [topic = environment_.topics->Find(name.topic, name.topic_id),
+       number = name.identity.partition](std::string_view key) {
+        return topic.ok() && KeySearch(**topic, key).MayHaveValueOutside(number);
+      });
+}
+
+void Compactor::RollOverdueSegments() {
+  bool has_rolled = false;
+  for (const auto& partition : environment_.topics->Partitions()) {
+    if (IsRollOverdue(*partition, environment_.time->NowMs()) && partition->BeginSegment().ok()) {
+      has_rolled = true;
+    }
+  }
+  // Compaction may rewrite only segments that precede the segment named in the checkpoint, so make
+  // a new checkpoint after a roll.
+  needs_checkpoint_ = (needs_checkpoint_ || has_rolled) && !environment_.checkpointer->Make().ok();
+}
+
+std::unique_ptr<Compaction> Compactor::Find() {
+  const int64_t now_ms = environment_.time->NowMs();
+  for (const auto& partition : environment_.topics->Partitions()) {
+    const CompactionReport last = partition->compaction_report();
+    if (!last.error.ok() && now_ms - last.ended_ms < kRetryAfterMs) continue;
+    const absl::StatusOr<bool> due = IsCompactionDue(*partition, now_ms);
+    if (!due.ok() || !*due) continue;
+    return NewCompaction(partition, /*everything=*/false);
+  }
+  return nullptr;
+}
+
+absl::Duration Compactor::DelayAfterStep() {
+  const int64_t rolled = environment_.partition_events->compactable_bytes.exchange(0);
+  credit_bytes_ = credit_bytes_ < 0 ? 0 : credit_bytes_ + kCreditPerByte * rolled;
+  if (credit_bytes_ < kStepBytes) return absl::Seconds(1) * kStepBytes / kBytesPerSecond;
+  credit_bytes_ -= kStepBytes;
+  return absl::ZeroDuration();
+}
+
+// Runs one compaction step, and schedules the next.
+void Compactor::DoStep() {
+  if (environment_.health->poisoned()) return;
+  FairMutexLock lock(&mutex_);
+  if (is_called_) return;
+  if (running_ == nullptr) running_ = Find();
+  if (running_ == nullptr) {
+    credit_bytes_ = -1;
+    return;
+  }
+  // Errors are recorded in the partition's compaction report.
+  const absl::StatusOr<bool> done = running_->Step(kStepBytes);
+  if (!done.ok() || *done) {
+    const Partition& partition = running_->partition();
+    const bool has_deadline = partition.config().max_compaction_lag_ms != kUnlimited;
+    if (has_deadline && partition.compaction_report().records_removed > 0)
+      environment_.eraser->Schedule();
+    running_.reset();
+  }
+  environment_.scheduler->Schedule(task_, DelayAfterStep());
+}
+
+void Compactor::Stop() {
+  FairMutexLock lock(&mutex_);
+  running_.reset();
+}
+
+void Compactor::RunBetweenSteps(absl::FunctionRef<void()> work) {
+  FairMutexLock lock(&mutex_);
+  work();
+}
+
+absl::StatusOr<CompactionReport> Compactor::Compact(const std::shared_ptr<Partition>& partition) {
+  MutexLock one_call(&call_mutex_);
+  EVENTLOG_RETURN_IF_ERROR(partition->BeginSegment());
+  // Compaction may rewrite only segments that precede the segment named in the checkpoint, so make
+  // a new checkpoint after the roll.
+  EVENTLOG_RETURN_IF_ERROR(environment_.checkpointer->Make());
+  {
+    FairMutexLock lock(&mutex_);
+    running_ = nullptr;  // destroy it first: it may be compacting the same partition
+    running_ = NewCompaction(partition, /*everything=*/true);
+    is_called_ = true;
+  }
+  absl::StatusOr<bool> done = false;
+  while (done.ok() && !*done) {
+    FairMutexLock lock(&mutex_);
+    const bool stopped =
+        running_ == nullptr || environment_.health->poisoned() || !environment_.gate->is_open();
+    done = stopped ? true : running_->Step(kStepBytes);
+    if (done.ok() && !*done) continue;
+    running_.reset();
+    is_called_ = false;
+  }
+  EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
+  EVENTLOG_RETURN_IF_ERROR(done.status());
+  if (!environment_.gate->is_open())
+    return ClosedError("the log");  // abort, so that Close need not wait
+  // This also removes leftover files of segments that compaction has replaced.
+  EVENTLOG_RETURN_IF_ERROR(partition->RemoveBelowLogStart());
+  FairMutexLock lock(&mutex_);
+  running_.reset();  // the background thread may have begun another draft
+  EVENTLOG_RETURN_IF_ERROR(
+      RemoveStrayFiles(environment_.storage->files()->file_system(), *partition));
+  return partition->compaction_report();
+}
+
+absl::Status Compactor::RemoveRecords(const TopicState& topic, absl::Span<const int64_t> offsets) {
+  MutexLock one_call(&call_mutex_);
+  Partition* const managed = topic.partition(0).get();
+  if (const auto rolled = managed->ReplaceableSegments();
+      !offsets.empty() && (rolled.empty() || rolled.back()->next_offset() <= offsets.back())) {
+    EVENTLOG_RETURN_IF_ERROR(managed->BeginSegment());
+  }
+  // This also proves to read-only logs that the earlier writes are durable. They must be able to
+  // see those before they can see a rewritten segment.
+  if (!offsets.empty()) EVENTLOG_RETURN_IF_ERROR(environment_.checkpointer->Make());
+  for (RecordRemoval removal(managed, environment_.storage->files(), offsets); !removal.done();) {
+    FairMutexLock lock(&mutex_);
+    EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
+    if (!environment_.gate->is_open()) return ClosedError("the log");
+    EVENTLOG_RETURN_IF_ERROR(topic.CheckNotDeleted());
+    EVENTLOG_RETURN_IF_ERROR(removal.Step(kStepBytes));
+  }
+  EVENTLOG_RETURN_IF_ERROR(managed->RemoveBelowLogStart());  // retries failed deletions
+  return RemoveStrayFiles(environment_.storage->files()->file_system(), *managed);
+}
+
+}  // namespace eventlog::inline v1::internal

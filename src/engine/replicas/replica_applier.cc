@@ -1,0 +1,148 @@
+#include "engine/replicas/replica_applier.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
+#include <variant>
+
+#include "base/error.h"
+#include "engine/topics/replay.h"
+#include "engine/topics/topic_state.h"
+#include "fmt/format.h"
+#include "partition/atomic_write.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+// The records of one partition in a journal group from the leader.
+struct LeaderRecords {
+  std::shared_ptr<TopicState> topic;
+  std::vector<ProducerRecord> records;
+  // The batches of Kafka clients among them, by the index of their first record.
+  std::map<std::size_t, EncodedBatch> batches;
+  int32_t leader_epoch = 0;
+};
+
+// Adds one part for each batch of a Kafka client, and one for each run of other records.
+void AddParts(const LeaderRecords& from, int32_t partition, std::vector<WritePart>* parts) {
+  for (std::size_t at = 0; at < from.records.size(); at += parts->back().records.size()) {
+    const auto next = from.batches.lower_bound(at);
+    const std::size_t plain = (next == from.batches.end() ? from.records.size() : next->first) - at;
+    const EncodedBatch* const encoded = plain == 0 ? &next->second : nullptr;
+    const auto count = plain == 0 ? static_cast<std::size_t>(encoded->header.record_count) : plain;
+    parts->push_back({.partition = from.topic->partition(partition),
+                      .records = absl::MakeSpan(from.records).subspan(at, count),
+                      .leader_epoch = from.leader_epoch,
+                      .encoded = encoded});
+  }
+}
+
+// Decodes the frame's records into *to, skipping those below `end_offset`, which the partition
+// already has.
+absl::Status AddNew(const JournalFrame& frame, int64_t end_offset, LeaderRecords* to) {
+  if (frame.first_offset > end_offset) {
+    return MakeError(ErrorReason::kDurableDataMissing,
+                     fmt::format("topic {}: the leader's records continue at offset {}, but this "
+                                 "replica ends at offset {}",
+                                 *to->topic->name(), frame.first_offset, end_offset));
+  }
+  if (auto batch = BatchOfFrame(frame); batch.has_value() && frame.first_offset == end_offset) {
+    to->batches.emplace(to->records.size(), *std::move(batch));
+  }
+  std::string_view left = frame.records;
+  for (int64_t offset = frame.first_offset; offset < frame.end_offset(); ++offset) {
+    EncodedRecord encoded;
+    EVENTLOG_RETURN_IF_ERROR(DecodeRecord(&left, &encoded));
+    if (offset < end_offset) continue;
+    ProducerRecord& record = to->records.emplace_back(ToProducerRecord(encoded));
+    record.timestamp =
+        absl::FromUnixMillis(TimestampAt(frame.base_timestamp_ms, encoded.timestamp_delta_ms));
+  }
+  to->leader_epoch = frame.leader_epoch;
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+// After a role change, local appends and the new leader's records never interleave in a partition.
+// The leader's records are written through the journal, which first rejects the pending group of
+// local appends.
+void ReplicaApplier::SetFollows(bool follows) const {
+  if (!follows)
+    environment_.offsets->NoteUseOfAll();  // groups may have been active on the old leader
+  environment_.memberships->SetFollows(follows);
+  environment_.role->Set(follows ? Role::kFollower : Role::kWriter);
+  const TopicManager::Guard no_topic_change(environment_.topic_manager);
+  for (const auto& partition : environment_.topics->Partitions()) partition->SetFollows(follows);
+}
+
+// Stores the new leader epoch in the checkpoint before any record with that epoch is written (R15).
+absl::Status ReplicaApplier::BeginEpoch(int32_t leader_epoch) const {
+  EVENTLOG_RETURN_IF_ERROR(environment_.checkpointer->RaiseLeaderEpoch(leader_epoch));
+  // A former leader applies old entries again. If that lowered the epoch, its consumers would take
+  // the newer records that they have read for a truncation.
+  for (const auto& partition : environment_.topics->Partitions()) {
+    partition->SetLeaderEpoch(std::max(leader_epoch, partition->leader_epoch()));
+  }
+  return absl::OkStatus();
+}
+
+int32_t ReplicaApplier::leader_epoch() const {
+  const Checkpointer::Guard no_checkpoint(environment_.checkpointer);
+  return environment_.checkpointer->leader_epoch();
+}
+
+absl::Status ReplicaApplier::Apply(std::string_view change) const {
+  EVENTLOG_ASSIGN_OR_RETURN(const Change decoded, DecodeChange(change));
+  return std::visit([this](const auto& each) { return Apply(each); }, decoded);
+}
+
+// Applies all frames of a journal group as one atomic write, because a follower cannot tell which
+// of the records belonged to the same atomic write on the leader.
+absl::Status ReplicaApplier::Apply(const std::vector<JournalFrame>& frames) const {
+  std::map<PartitionKey, LeaderRecords> records;
+  for (const JournalFrame& frame : frames) {
+    LeaderRecords& to = records[{frame.topic_id, frame.partition}];
+    if (to.topic == nullptr) to.topic = environment_.topics->ById(frame.topic_id);
+    if (to.topic == nullptr) continue;  // a later change has deleted the topic
+    EVENTLOG_ASSIGN_OR_RETURN(const auto partition, to.topic->FindPartition(frame.partition));
+    const int64_t end_offset =
+        partition->high_watermark() + static_cast<int64_t>(to.records.size());
+    EVENTLOG_RETURN_IF_ERROR(AddNew(frame, end_offset, &to));
+  }
+  std::vector<WritePart> parts;
+  for (const auto& [key, each] : records) AddParts(each, key.second, &parts);
+  if (parts.empty()) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(environment_.tasks->BeforeAppend());
+  const auto write =
+      std::make_shared<AtomicWrite>(std::move(parts), environment_.time->Now(), /*sync=*/false);
+  EVENTLOG_RETURN_IF_ERROR(write->Run(environment_.storage->journal()));
+  return CatchUp(environment_.checkpointed);
+}
+
+absl::Status ReplicaApplier::Apply(const std::vector<ChangedLogStart>& changed) const {
+  std::vector<LogStart> log_starts;
+  for (const ChangedLogStart& start : changed) {
+    const std::shared_ptr<TopicState> topic = environment_.topics->ById(start.topic_id);
+    if (topic == nullptr) continue;
+    EVENTLOG_RETURN_IF_ERROR(topic->FindPartition(start.partition).status());
+    const std::shared_ptr<Partition>& partition = topic->partition(start.partition);
+    if (start.offset > partition->high_watermark()) {
+      return MakeError(ErrorReason::kDurableDataMissing,
+                       fmt::format("topic {}: the leader deleted records up to offset {}, but this "
+                                   "replica ends at offset {}",
+                                   *topic->name(), start.offset, partition->high_watermark()));
+    }
+    if (start.offset > partition->log_start_offset()) {
+      log_starts.push_back({partition, start.offset});
+    }
+  }
+  if (log_starts.empty()) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(environment_.checkpointer->DeleteBelow(log_starts));
+  // If the leader called DeleteRecords, this replica must erase the deleted records too.
+  environment_.eraser->Schedule();
+  return absl::OkStatus();
+}
+
+}  // namespace eventlog::inline v1::internal
