@@ -36,9 +36,9 @@ struct ContinuousBackupOptions {
   // Downloads the stored segments at the start, and uploads the corrupt ones again. Default: only
   // missing and truncated ones are uploaded again.
   bool verify = false;
-  // The file system of the log. Never null. Must outlive the backup.
+  // The file system of the log. Null: the operating system's. Must outlive the backup.
   FileSystem* file_system = FileSystem::Posix();
-  // Dates the restore points. Never null. Must outlive the backup.
+  // Dates the restore points. Null: the system clock. Must outlive the backup.
   Clock* clock = Clock::System();
 };
 
@@ -136,7 +136,7 @@ struct StoreRestoreOptions {
   bool resume = false;
   // Called on the calling thread with the bytes that are restored so far, and their total.
   std::function<void(int64_t bytes, int64_t total_bytes)> on_progress = {};
-  // The file system of the directory. Never null.
+  // The file system of the directory. Null: the operating system's.
   FileSystem* file_system = FileSystem::Posix();
   // Atomically adds only this topic, with its configs, committed offsets and work queues, to the
   // log in `directory`. That log must be closed, must not be a replica, and must lack the topic.
@@ -154,7 +154,7 @@ struct StoreRestoreOptions {
   std::function<void(const std::string& message)> on_warning = {};
   // Called on the calling thread for each range that `salvage` has left out, before success.
   std::function<void(const LostRecords& lost)> on_loss = {};
-  // Times the retries, and opens the log that receives `topic`. Never null.
+  // Times the retries, and opens the log that receives `topic`. Null: the system clock.
   Clock* clock = Clock::System();
 };
 
@@ -178,9 +178,9 @@ struct StoreCheckOptions {
   // The acceptable lag. If the log has a change of unknown age, CheckStore waits for its upload: at
   // most this long, and at most the backup's interval plus 3 s. Default 1 min; 1 ms or more.
   absl::Duration max_lag = absl::Minutes(1);
-  // The file system of the log. Never null.
+  // The file system of the log. Null: the operating system's.
   FileSystem* file_system = FileSystem::Posix();
-  // Never null.
+  // Null: the system clock.
   Clock* clock = Clock::System();
 };
 

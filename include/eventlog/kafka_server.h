@@ -72,11 +72,11 @@ struct KafkaServerOptions {
   bool auto_create_topics = true;
 };
 
-// Serves a log over the Kafka protocol until the server is destroyed or the log is closed. On the
-// same port, GET /metrics returns PrometheusText to users who may describe the cluster. A log can
-// have only one server at a time, because the server tracks group members and transactions. The
-// server has its own thread, and more threads for requests that wait for the disk. Thread-safe;
-// movable while no method runs.
+// Serves a log over the Kafka protocol until the server or the log is closed. On the same port, GET
+// /metrics returns PrometheusText to users who may describe the cluster. A log can have only one
+// server at a time, because the server tracks group members and transactions. The server has its
+// own thread, and more threads for requests that wait for the disk. Thread-safe, but close or move
+// it only while no other method runs.
 //
 // Clients receive only an error code when the disk is full or a segment is corrupt. To log the
 // cause, set LogOptions::observer and print each LogEvent::Kind::kStorageError.
@@ -90,15 +90,18 @@ class KafkaServer {
   [[nodiscard]] static absl::StatusOr<KafkaServer> Start(Log& log,
                                                          const KafkaServerOptions& options = {});
 
-  KafkaServer();  // serves nothing
-  // Closes all connections. Waits for requests that are blocked on the disk.
-  ~KafkaServer();
+  KafkaServer();   // serves nothing
+  ~KafkaServer();  // calls Close
   KafkaServer(KafkaServer&&) noexcept;
   KafkaServer& operator=(KafkaServer&&) noexcept;
 
   // Returns the address for the clients' bootstrap.servers, with the actual port:
-  // "127.0.0.1:43121". Empty for a default-constructed or moved-from server. Does not block.
+  // "127.0.0.1:43121". Empty for a default-constructed, moved-from or closed server. Does not
+  // block.
   std::string address() const;
+  // Stops listening and closes all connections, so that another server can serve the log. Waits for
+  // requests that are blocked on the disk. The log stays open. Closing it again does nothing.
+  void Close();
 
  private:
   struct State;

@@ -63,7 +63,8 @@ class ObjectStore {
 
 // Returns a store in a directory, which may be on a network file system that has hard links. The
 // first write creates the directory if its parent exists, and fails with FailedPrecondition if it
-// contains other files. Link eventlog::continuous_backup.
+// contains other files. A null `file_system` is the operating system's. Link
+// eventlog::continuous_backup.
 [[nodiscard]] std::shared_ptr<ObjectStore> DirectoryStore(
     std::string directory, FileSystem* file_system = FileSystem::Posix());
 
@@ -81,7 +82,7 @@ struct S3StoreOptions {
 };
 
 // Returns a store in Amazon S3, or in a compatible server that supports `If-None-Match` in a PUT.
-// Sends no request. Link eventlog::http_sinks. InvalidArgument (kInvalidOption).
+// Sends no request. Link eventlog::s3. InvalidArgument (kInvalidOption).
 [[nodiscard]] absl::StatusOr<std::shared_ptr<ObjectStore>> S3Store(S3StoreOptions options);
 
 // Returns a store that encrypts and authenticates the objects of `store` with AES-256-GCM. Their

@@ -1,4 +1,4 @@
-// Archives records in Amazon S3 or an S3-compatible store. Link eventlog::http_sinks.
+// Archives records in Amazon S3 or an S3-compatible store. Link eventlog::s3.
 #pragma once
 
 #include <cstdint>

@@ -55,7 +55,7 @@ std::string SqliteOutboxSchema();
 // It syncs the database before it writes to the log, even if the application does not
 // (synchronous=NORMAL), so the log never has an event whose transaction was lost to power loss. By
 // default it never writes to the database, so it causes no SQLITE_BUSY in your code. Thread-safe;
-// movable while no method runs. Close your last connection after this object, because the outbox
+// movable while no method runs. Close your last connection after the outbox, because the outbox
 // cannot do what SQLite does on the last close: move the -wal file into the database.
 class SqliteOutbox {
  public:
@@ -68,8 +68,8 @@ class SqliteOutbox {
   [[nodiscard]] static absl::StatusOr<SqliteOutbox> Open(Log& log,
                                                          const SqliteOutboxOptions& options);
 
-  SqliteOutbox();  // closed
-  ~SqliteOutbox();
+  SqliteOutbox();   // closed
+  ~SqliteOutbox();  // closes the outbox
   SqliteOutbox(SqliteOutbox&&) noexcept;
   SqliteOutbox& operator=(SqliteOutbox&&) noexcept;
 
@@ -87,8 +87,12 @@ class SqliteOutbox {
   // periodically if Append is not used. Same errors as Append.
   [[nodiscard]] absl::Status DeleteRelayed(sqlite3* database);
   // Returns the connector that relays the rows, for its state, its errors and CatchUp. Valid as
-  // long as this object, which must not be closed.
+  // long as this object, which must come from Open.
   Connector& connector() ABSL_ATTRIBUTE_LIFETIME_BOUND;
+  // Stops the relay after its current write, and closes its connection to the database. Rows that
+  // are not relayed yet stay in the table for the next outbox; to relay them first, call
+  // connector().CatchUp. Closing it again is OK. Same errors as Connector::Close.
+  [[nodiscard]] absl::Status Close();
 
  private:
   struct State;

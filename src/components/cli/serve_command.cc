@@ -239,7 +239,7 @@ absl::StatusOr<int> ServeDirectory(const ServeCommand& command, const KafkaServe
   EVENTLOG_ASSIGN_OR_RETURN(const int exit_code,
                             Serve(server.address(), words, output, health_check));
   connectors = Connectors();
-  server = KafkaServer();
+  server.Close();
   EVENTLOG_RETURN_IF_ERROR(log.Close());
   return exit_code;
 }

@@ -9,6 +9,7 @@
 #include "continuous_backup/history.h"
 #include "continuous_backup/lineage.h"
 #include "continuous_backup/log_differ.h"
+#include "continuous_backup/option_defaults.h"
 #include "eventlog/continuous_backup.h"
 #include "fmt/format.h"
 
@@ -58,20 +59,19 @@ absl::StatusOr<absl::Duration> MeasureLag(const StoreCheckOptions& options, Stor
 }  // namespace internal
 
 absl::StatusOr<StoreDescription> CheckStore(const StoreCheckOptions& options) {
+  const StoreCheckOptions complete = internal::WithSystemDefaults(options);
   internal::ValidationErrors errors;
-  errors.Require(
-      options.store != nullptr && options.file_system != nullptr && options.clock != nullptr,
-      "store, file_system and clock must not be null");
+  errors.Require(options.store != nullptr, "store must not be null");
   errors.Require(options.max_lag >= absl::Milliseconds(1), "max_lag must be at least 1 ms");
   EVENTLOG_RETURN_IF_ERROR(errors.Check("StoreCheckOptions"));
   ObjectStore* const store = options.store.get();
   EVENTLOG_ASSIGN_OR_RETURN(internal::StoreHead head, internal::ReadHead(store));
   StoreDescription description;
   if (!options.directory.empty()) {
-    EVENTLOG_ASSIGN_OR_RETURN(description.lag, internal::MeasureLag(options, &head));
+    EVENTLOG_ASSIGN_OR_RETURN(description.lag, internal::MeasureLag(complete, &head));
     // An isolated follower looks like an idle log.
     *description.lag +=
-        internal::ReadReplicaLag(options.file_system, options.directory, options.clock->Now());
+        internal::ReadReplicaLag(complete.file_system, options.directory, complete.clock->Now());
   }
   EVENTLOG_ASSIGN_OR_RETURN(const internal::Audit audit, internal::AuditPoint(store, head.newest));
   if (!audit.loss.ok()) {

@@ -5,6 +5,7 @@
 #include "backup/source.h"
 #include "base/no_cancellation.h"
 #include "base/validation_errors.h"
+#include "continuous_backup/option_defaults.h"
 #include "continuous_backup/runner.h"
 #include "fmt/format.h"
 
@@ -19,19 +20,18 @@ absl::Status CheckRunning(const internal::BackupRunner* runner) {
 }  // namespace
 
 absl::StatusOr<ContinuousBackup> ContinuousBackup::Start(const ContinuousBackupOptions& options) {
+  const ContinuousBackupOptions complete = internal::WithSystemDefaults(options);
   internal::ValidationErrors errors;
   errors.Require(!options.directory.empty(), "directory must not be empty");
-  errors.Require(
-      options.store != nullptr && options.file_system != nullptr && options.clock != nullptr,
-      "store, file_system and clock must not be null");
+  errors.Require(options.store != nullptr, "store must not be null");
   errors.Require(options.interval >= absl::Milliseconds(10) && options.interval <= absl::Hours(1),
                  "interval must be 10 ms to 1 h");
   errors.Require(options.keep.value_or(absl::InfiniteDuration()) >= absl::Seconds(1),
                  "keep must be at least 1 s");
   EVENTLOG_RETURN_IF_ERROR(errors.Check("ContinuousBackupOptions"));
-  EVENTLOG_RETURN_IF_ERROR(internal::OpenCutSource(options.file_system, options.directory));
+  EVENTLOG_RETURN_IF_ERROR(internal::OpenCutSource(complete.file_system, options.directory));
   ContinuousBackup backup;
-  backup.runner_ = std::make_unique<internal::BackupRunner>(options);
+  backup.runner_ = std::make_unique<internal::BackupRunner>(complete);
   EVENTLOG_RETURN_IF_ERROR(backup.runner_->Start());
   return backup;
 }

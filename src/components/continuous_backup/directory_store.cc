@@ -143,6 +143,7 @@ class FileStore final : public ObjectStore {
 }  // namespace internal
 
 std::shared_ptr<ObjectStore> DirectoryStore(std::string directory, FileSystem* file_system) {
+  if (file_system == nullptr) file_system = FileSystem::Posix();
   return std::make_shared<internal::FileStore>(std::move(directory), file_system);
 }
 

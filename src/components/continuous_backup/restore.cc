@@ -9,6 +9,7 @@
 #include "catalog/topic_config.h"
 #include "continuous_backup/lineage.h"
 #include "continuous_backup/log_download.h"
+#include "continuous_backup/option_defaults.h"
 #include "continuous_backup/point_selection.h"
 #include "continuous_backup/retrying_store.h"
 #include "continuous_backup/topic_import.h"
@@ -130,17 +131,16 @@ absl::StatusOr<RestorePoint> StoreRestore::Run() {
 }  // namespace internal
 
 absl::StatusOr<RestorePoint> RestoreFromStore(const StoreRestoreOptions& options) {
+  const StoreRestoreOptions complete = internal::WithSystemDefaults(options);
   internal::ValidationErrors errors;
   errors.Require(!options.directory.empty(), "directory must not be empty");
-  errors.Require(
-      options.store != nullptr && options.file_system != nullptr && options.clock != nullptr,
-      "store, file_system and clock must not be null");
+  errors.Require(options.store != nullptr, "store must not be null");
   errors.Require(options.retry_period >= absl::ZeroDuration(), "retry_period must not be negative");
   errors.Require(options.topic.empty() || !options.resume, "topic and resume exclude each other");
   errors.Require(options.topic.empty() || internal::CheckUserTopicName(options.topic).ok(),
                  "topic must be a valid name, and not that of an internal topic");
   EVENTLOG_RETURN_IF_ERROR(errors.Check("StoreRestoreOptions"));
-  return internal::StoreRestore(options).Run();
+  return internal::StoreRestore(complete).Run();
 }
 
 }  // namespace eventlog::inline v1

@@ -25,7 +25,7 @@ absl::StatusOr<bool> BufferedReader::Read(absl::Span<const RecordSelector> any, 
     for (const EventView& event : page) bytes += event.data().size() + kBufferedEventOverhead;
     if (bytes > kMaxBufferedBytes) {
       return absl::ResourceExhaustedError(
-          "erasures keep interrupting a read of more than 1 GiB of events; use a subscription");
+          "a command can read at most 1 GiB of events while erasures run; use a subscription");
     }
     if (page.caught_up() && !earlier.empty()) {
       EVENTLOG_ASSIGN_OR_RETURN(const int64_t added,

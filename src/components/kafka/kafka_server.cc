@@ -18,7 +18,9 @@ struct KafkaServer::State {
 KafkaServer::KafkaServer() = default;
 KafkaServer::KafkaServer(std::unique_ptr<State> state) : state_(std::move(state)) {}
 
-KafkaServer::~KafkaServer() {
+KafkaServer::~KafkaServer() { Close(); }
+
+void KafkaServer::Close() {
   const internal::NoCancellation no_cancellation;
   if (state_ != nullptr && internal::MustLeak(state_->engine)) static_cast<void>(state_.release());
   state_.reset();

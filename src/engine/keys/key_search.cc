@@ -192,12 +192,13 @@ absl::StatusOr<bool> KeySearch::IsExpired(int32_t partition, const KeyedRecord& 
   if (!IsMisplaced(partition) && IsAtSizeLimit(*topic_.partition(successor), topic_.config())) {
     return true;
   }
-  return MakeError(
-      ErrorReason::kAmbiguousKey,
-      fmt::format("cannot look up a key in topic {}: it has a record at offset {} of partition {}, "
-                  "but newer records of it may have been deleted from partition {}; append the "
-                  "key's current value, or a tombstone, without expected_version",
-                  *topic_.name(), record.offset(), partition, successor));
+  return MakeError(ErrorReason::kAmbiguousKey,
+                   fmt::format("cannot look up a key in topic {}: the key has a record at offset "
+                               "{} of partition {}, but "
+                               "its newer records may have been deleted from partition {}; append "
+                               "the key's current value, "
+                               "or a tombstone, without expected_version",
+                               *topic_.name(), record.offset(), partition, successor));
 }
 
 // Returns whether `a` is newer than `b`, by the rules in key_search.h. Returns false if their order

@@ -4,6 +4,7 @@
 #include "eventlog/replica.h"
 #include "eventlog/testing/fault_network.h"
 #include "support/catch.h"
+#include "support/eventually.h"
 
 namespace eventlog::test {
 namespace {
@@ -25,6 +26,24 @@ TEST_CASE("replica status and stats print the status of a replica", "[cli]") {
   CHECK(RunTool({"stats", log}).out.find("\nA replica that " + expected_status) !=
         std::string::npos);
   CHECK(nlohmann::json::parse(RunTool({"stats", log, "--json"}).out)["replica"]["epoch"] == 2);
+}
+
+TEST_CASE("consume shows the newest records of a running leader and its follower", "[cli]") {
+  const TempDir directory;
+  FaultNetwork network(Clock::System());
+  Replica leader = Replica::Open({.directory = directory / "a"}, network.Node("a")).value();
+  REQUIRE(leader.AwaitLeadership(absl::Minutes(1)).ok());
+  Replica follower = Replica::Open({.directory = directory / "b"}, network.Node("b")).value();
+  Topic topic = leader.log().CreateTopic("t").value();
+  for (const int64_t end : {1, 2}) {  // the first record may arrive with a full copy
+    REQUIRE(topic.Append({.value = "new"}).ok());
+    REQUIRE(Eventually([&] {
+      const auto copy = follower.log().OpenTopic("t");
+      return copy.ok() && copy->GetWatermarks(0).value_or(Watermarks()).high_watermark == end;
+    }));
+  }
+  CHECK(RunTool({"consume", directory / "a", "t"}).out == "new\nnew\n");
+  CHECK(RunTool({"consume", directory / "b", "t"}).out == "new\nnew\n");
 }
 
 TEST_CASE("replica status fails for a log that is not a replica", "[cli]") {

@@ -403,6 +403,21 @@ TEST_CASE("a standby SQLite outbox appends, wakes the relay, deletes rows and ta
   CHECK(world.host.Get("SELECT min(id) FROM eventlog_outbox") == "3");
 }
 
+TEST_CASE("a closed SQLite outbox rejects appends, and leaves new rows to the next one") {
+  World world;
+  SqliteOutbox closed = world.Open();
+  REQUIRE(closed.Close().ok());
+  CHECK(closed.Close().ok());
+  CHECK(SqliteOutbox().Close().ok());
+  CHECK(closed.connector().Describe().state == ConnectorDescription::State::kClosed);
+  CHECK(ReasonOf(closed.Append(world.host.get(), "t", {.value = "a"})) == ErrorReason::kClosed);
+  CHECK(ReasonOf(closed.DeleteRelayed(world.host.get())) == ErrorReason::kClosed);
+  world.host.Do("INSERT INTO eventlog_outbox(topic, value) VALUES ('t', 'b')");
+  SqliteOutbox next = world.Open();
+  REQUIRE(next.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
+  CHECK(ReadTopic(&world.log, "t") == Strings{"b"});
+}
+
 TEST_CASE("the SQLite relay sets bad rows aside, and can delete the relayed ones") {
   World world;
   world.host.Do(SqliteOutboxSchema() + R"(INSERT INTO eventlog_outbox(topic, value, headers)

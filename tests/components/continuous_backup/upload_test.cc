@@ -3,6 +3,7 @@
 #include "eventlog/event_store.h"
 #include "format/file_names.h"
 #include "support/prometheus.h"
+#include "support/temp_dir.h"
 
 namespace eventlog::test {
 namespace {
@@ -348,6 +349,25 @@ TEST_CASE_METHOD(
   Must(internal::CreateDirectories(&disk, "log/replica/segments"));
   CheckFails(start(BackupOptions()), StatusCode::kFailedPrecondition, "replica");
   CHECK(ReasonOf(ContinuousBackup().CatchUp(absl::Seconds(1))) == ErrorReason::kClosed);
+}
+
+TEST_CASE("a null clock or file system selects that of the system", "[backup]") {
+  const TempDir dir;
+  const std::string directory = dir.path() + "/log";
+  const std::string copy = dir.path() + "/copy";
+  Log log = Log::Open({.directory = directory}).value();
+  REQUIRE(log.CreateTopic("t")->Append({.value = "a"}).ok());
+  const auto store = DirectoryStore(dir.path() + "/store", nullptr);
+  auto backup = ContinuousBackup::Start(
+      {.directory = directory, .store = store, .file_system = nullptr, .clock = nullptr});
+  REQUIRE(backup.value().CatchUp(absl::Seconds(30)) == absl::OkStatus());
+  CHECK(
+      CheckStore({.store = store, .directory = directory, .file_system = nullptr, .clock = nullptr})
+          .ok());
+  REQUIRE(RestoreFromStore(
+              {.store = store, .directory = copy, .file_system = nullptr, .clock = nullptr})
+              .ok());
+  CHECK(Log::Open({.directory = copy})->OpenTopic("t")->GetWatermarks(0)->high_watermark == 1);
 }
 
 TEST_CASE_METHOD(ShippedLog, "a directory with other contents is not used as a store", "[backup]") {

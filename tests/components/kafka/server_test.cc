@@ -215,6 +215,18 @@ TEST_CASE("only one KafkaServer can serve a log at a time", "[kafka]") {
   CHECK(KafkaServer::Start(log).ok());
 }
 
+TEST_CASE("closing a KafkaServer frees its connections, its port and its log", "[kafka]") {
+  Log log = *Log::Open({.memory = true});
+  KafkaServer server = *KafkaServer::Start(log);
+  const std::string address = server.address();
+  Client client(address);
+  server.Close();
+  server.Close();
+  CHECK(server.address().empty());
+  CHECK(client.IsClosed());
+  CHECK(KafkaServer::Start(log, {.listen = address}).ok());
+}
+
 TEST_CASE("a Fetch at the end of a partition waits for the next record", "[kafka]") {
   Service service;
   const Topic topic = *service.log.CreateTopic("t");

@@ -6,3 +6,6 @@ eventlog_connector(http_sinks
             $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>
   SOURCES aws_credentials.cc aws_roles.cc aws_signature.cc elasticsearch_sink.cc gzip_lines.cc
           gzip_text.cc http_client.cc s3_bucket.cc s3_sink.cc s3_store.cc webhook_sink.cc)
+if(TARGET eventlog_http_sinks)
+  add_library(eventlog::s3 ALIAS eventlog_http_sinks)
+endif()

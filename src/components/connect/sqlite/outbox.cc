@@ -1,3 +1,4 @@
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -48,9 +49,15 @@ absl::Status CheckDatabase(internal::SharedLog* log, const SqliteOutboxOptions& 
   return held.ok() ? started : options.standby ? absl::OkStatus() : held;
 }
 
+absl::Status OutboxClosedError() {
+  return internal::MakeError(ErrorReason::kClosed, "the outbox is closed");
+}
+
 }  // namespace
 
 struct SqliteOutbox::State {
+  State(const Log& opened, std::string outbox_name) : log(opened), name(std::move(outbox_name)) {}
+
   // Any process may be the relay, so this reads the position from the log.
   absl::Status DeleteRelayed(sqlite3* database, int64_t limit) {
     const absl::StatusOr<std::string> text = internal::StoredPosition(&log, name);
@@ -61,7 +68,8 @@ struct SqliteOutbox::State {
 
   internal::SharedLog log;
   const std::string name;
-  Connector connector = {};
+  Connector connector;
+  std::atomic<bool> is_closed = false;
 };
 
 absl::StatusOr<SqliteOutbox> SqliteOutbox::Open(Log& log, const SqliteOutboxOptions& options) {
@@ -69,7 +77,7 @@ absl::StatusOr<SqliteOutbox> SqliteOutbox::Open(Log& log, const SqliteOutboxOpti
   const absl::Status writable = log.CheckWritable();
   if (ReasonOf(writable) == ErrorReason::kReadOnly) return writable;
   SqliteOutbox outbox;
-  outbox.state_ = std::make_unique<State>(State{internal::SharedLog(log), options.name});
+  outbox.state_ = std::make_unique<State>(log, options.name);
   State& state = *outbox.state_;
   EVENTLOG_ASSIGN_OR_RETURN(internal::EventFd wake, internal::EventFd::Create());
   // Use half of the size limit of Log::Write, and leave the rest for the log's overhead.
@@ -91,7 +99,7 @@ SqliteOutbox& SqliteOutbox::operator=(SqliteOutbox&&) noexcept = default;
 
 absl::Status SqliteOutbox::Append(sqlite3* database, std::string_view topic,
                                   const ProducerRecord& record) {
-  if (state_ == nullptr) return internal::MakeError(ErrorReason::kClosed, "the outbox is closed");
+  if (state_ == nullptr || state_->is_closed) return OutboxClosedError();
   if (record.partition != kAnyPartition || record.expected_version != kAnyOffset ||
       record.expected_offset != kAnyOffset) {
     return internal::MakeError(
@@ -122,10 +130,16 @@ absl::Status SqliteOutbox::Append(sqlite3* database, std::string_view topic,
 }
 
 absl::Status SqliteOutbox::DeleteRelayed(sqlite3* database) {
-  if (state_ == nullptr) return internal::MakeError(ErrorReason::kClosed, "the outbox is closed");
+  if (state_ == nullptr || state_->is_closed) return OutboxClosedError();
   return state_->DeleteRelayed(database, INT64_MAX);
 }
 
 Connector& SqliteOutbox::connector() { return state_->connector; }
+
+absl::Status SqliteOutbox::Close() {
+  if (state_ == nullptr) return absl::OkStatus();
+  state_->is_closed = true;
+  return state_->connector.Close();
+}
 
 }  // namespace eventlog::inline v1
