@@ -3,6 +3,7 @@
 tree, and the test that the row names must then fail. Run it with ./dev mutants.
 
   run.py [texts]     all rows, or those that contain one of the texts: src/journal, "(R4)"
+  run.py --resume    skips the rows that an earlier run has caught, unless the row or its file has changed
 
 Rows are separated by an empty line. Each has a description of the safeguard, the file, the text to
 remove ("- "), its replacement ("+ "), and the ctest name of the test that must fail. The text must
@@ -12,6 +13,7 @@ Prints one line per row. Fails if a test fails without its mutant, a text does n
 once, a mutant does not build (warnings are errors), or a mutant survives. A test that hangs counts
 as failed. JOBS limits the number of parallel compilers. The copy is in build-mutants/.
 """
+import hashlib
 import os
 import re
 import subprocess
@@ -23,6 +25,7 @@ ROOT = Path(__file__).resolve().parents[3]
 TREE = ROOT / "build-mutants"
 BUILD = TREE / "build"
 LOG = BUILD / "mutants.log"
+CAUGHT = BUILD / "caught.txt"  # one Mutant.digest per line
 TEST_SECONDS = 20
 
 
@@ -33,6 +36,10 @@ class Mutant:
         self.replacement = "\n".join(line[1:] for line in changes if line[0] == "+")
         folder, self.case = self.test.split(": ", 1)
         self.program = folder + "_tests"
+
+    def digest(self) -> str:
+        parts = [self.text, self.replacement, self.test, (TREE / self.path).read_text()]
+        return hashlib.sha256("\0".join(parts).encode()).hexdigest()
 
     def __str__(self) -> str:
         return f"{self.path}: {self.protection} [{self.test}]"
@@ -90,7 +97,8 @@ def judge(mutant: Mutant) -> str:
         file.write_text(source)
 
 
-def main(texts: list[str]) -> int:
+def main(arguments: list[str]) -> int:
+    texts = [argument for argument in arguments if argument != "--resume"]
     rows = [row for table in sorted((ROOT / "tests/checks/mutants").glob("*.txt"))
             for row in table.read_text().strip().split("\n\n")]
     mutants = [mutant for mutant in map(Mutant, rows)
@@ -99,6 +107,13 @@ def main(texts: list[str]) -> int:
         sys.exit("no row contains " + " or ".join(texts))
     BUILD.mkdir(parents=True, exist_ok=True)
     copy_tree()
+    if "--resume" in arguments and CAUGHT.exists():
+        caught = set(CAUGHT.read_text().split())
+        remaining = [mutant for mutant in mutants if mutant.digest() not in caught]
+        print(f"{len(mutants) - len(remaining)} of {len(mutants)} were caught by earlier runs", flush=True)
+        mutants = remaining
+    if not mutants:
+        return 0
     programs = sorted({mutant.program for mutant in mutants})
     if not run("cmake", "--preset", "release") or not build(*programs):
         sys.exit(LOG.read_text())
@@ -110,7 +125,10 @@ def main(texts: list[str]) -> int:
     for mutant in mutants:
         began = time.monotonic()
         verdict = judge(mutant)
-        if verdict != "caught":
+        if verdict == "caught":
+            with CAUGHT.open("a") as record:
+                print(mutant.digest(), file=record)
+        else:
             failures += 1
             print(LOG.read_text(), file=sys.stderr)
         print(f"{verdict:8} {time.monotonic() - began:3.0f} s  {mutant}", flush=True)
