@@ -10,7 +10,6 @@
 #include <map>
 #include <new>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "base/assert.h"
@@ -109,7 +108,7 @@ FileNode* SimulatedDisk::State::FileAt(const std::string& path) {
 
 absl::Status SimulatedDisk::State::SyncNames(const std::string& directory) {
   EVENTLOG_RETURN_IF_ERROR(names.Sync(directory));
-  const std::set<int64_t> reached = names.ReachableEver();
+  const NodeSet reached = names.ReachableEver();
   std::erase_if(files, [&](const auto& file) {
     return file.second.handles == 0 && !reached.contains(file.first);
   });
@@ -117,7 +116,7 @@ absl::Status SimulatedDisk::State::SyncNames(const std::string& directory) {
 }
 
 int64_t SimulatedDisk::State::UsedBytes() const {
-  const std::set<int64_t> reached = names.Reachable();
+  const NodeSet reached = names.Reachable();
   int64_t bytes = 0;
   for (const auto& [number, node] : files) {
     if (node.handles > 0 || reached.contains(number)) bytes += node.contents.size();
@@ -126,11 +125,11 @@ int64_t SimulatedDisk::State::UsedBytes() const {
 }
 
 int64_t SimulatedDisk::State::UsedInodes() const {
-  std::set<int64_t> used = names.Reachable();
+  NodeSet used = names.Reachable();
   for (const auto& [number, node] : files) {
     if (node.handles > 0) used.insert(number);
   }
-  return static_cast<int64_t>(used.size());
+  return used.size();
 }
 
 absl::Status SimulatedDisk::State::CheckInodes(const std::string& path) const {
@@ -178,7 +177,7 @@ void SimulatedDisk::State::Fill(SimulatedDisk* disk, SimulatedNames names_there,
                                 const std::function<SimulatedFile(SimulatedFile*)>& file_there) {
   State* const there = disk->state_.get();
   internal::MutexLock lock(&there->mutex);
-  const std::set<int64_t> reached = names_there.ReachableEver();
+  const NodeSet reached = names_there.ReachableEver();
   for (auto& [number, node] : files) {
     if (reached.contains(number)) there->files[number].contents = file_there(&node.contents);
   }

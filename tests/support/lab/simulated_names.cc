@@ -112,7 +112,7 @@ absl::Status SimulatedNames::Sync(const std::string& path) {
     return is_durable;
   });
   if (!has_changed_directory) return absl::OkStatus();
-  const std::set<int64_t> reached = ReachableEver();
+  const NodeSet reached = ReachableEver();
   std::erase_if(directories_, [&](const auto& entry) { return !reached.contains(entry.first); });
   return absl::OkStatus();
 }
@@ -202,8 +202,8 @@ void SimulatedNames::Make(Change change) {
   changes_.push_back(std::move(change));
 }
 
-std::set<int64_t> SimulatedNames::Reach(bool ever) const {
-  std::set<int64_t> reached;
+NodeSet SimulatedNames::Reach(bool ever) const {
+  NodeSet reached;
   std::vector<int64_t> open = {kRoot};
   if (ever) {
     for (const Change& change : changes_) {
@@ -213,7 +213,7 @@ std::set<int64_t> SimulatedNames::Reach(bool ever) const {
   while (!open.empty()) {
     const int64_t node = open.back();
     open.pop_back();
-    if (node < 0 || !reached.insert(node).second || !IsDirectory(node)) continue;
+    if (node < 0 || !reached.insert(node) || !IsDirectory(node)) continue;
     const Directory& directory = directories_.at(node);
     for (const auto& [name, child] : directory.names) open.push_back(child);
     if (!ever) continue;

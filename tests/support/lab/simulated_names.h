@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -16,6 +15,28 @@
 #include "support/lab/survivors.h"
 
 namespace eventlog::test {
+
+// A set of the numbers of files and directories. A disk with limited space computes one for every
+// write, so a tree or a hash table would dominate the time of some tests.
+class NodeSet {
+ public:
+  bool contains(int64_t node) const {
+    return node < std::ssize(members_) && members_[static_cast<std::size_t>(node)];
+  }
+  // Returns whether the node is new.
+  bool insert(int64_t node) {
+    if (contains(node)) return false;
+    if (node >= std::ssize(members_)) members_.resize(2 * static_cast<std::size_t>(node) + 64);
+    members_[static_cast<std::size_t>(node)] = true;
+    ++size_;
+    return true;
+  }
+  int64_t size() const { return size_; }
+
+ private:
+  std::vector<bool> members_;
+  int64_t size_ = 0;
+};
 
 // Files and directories are identified by numbers that are never reused. Methods return the same
 // errors as FileSystem. Copyable. Not thread-safe.
@@ -52,8 +73,8 @@ class SimulatedNames {
 
   // Returns the files and directories that currently have a name. ReachableEver also includes those
   // that could have one after a power loss.
-  std::set<int64_t> Reachable() const { return Reach(false); }
-  std::set<int64_t> ReachableEver() const { return Reach(true); }
+  NodeSet Reachable() const { return Reach(false); }
+  NodeSet ReachableEver() const { return Reach(true); }
 
   // Returns the durable names after a power loss. A surviving change is applied only if it does not
   // depend on a lost one.
@@ -76,7 +97,7 @@ class SimulatedNames {
   absl::Status CheckRename(const Place& source, const Place& target, const std::string& from,
                            const std::string& to) const;
   void Make(Change change);
-  std::set<int64_t> Reach(bool ever) const;
+  NodeSet Reach(bool ever) const;
 
   std::map<int64_t, Directory> directories_ = {{kRoot, {}}};
   std::vector<Change> changes_;
