@@ -26,7 +26,8 @@ check() {
     cmake -S "$1" -B "$build" -DEVENTLOG_SOURCE="$2" --no-warn-unused-cli &&
       cmake --build "$build" --parallel "${JOBS:-$(nproc)}" &&
       # The excluded tests examine how that commit's library was built.
-      ctest --test-dir "$build" --output-on-failure --no-tests=error -j4 -E '^(flags|only_linked)$'
+      ctest --test-dir "$build" --output-on-failure --no-tests=error -j4 \
+        -E '^(exports|flags|only_linked)$'
   } >"$build.log" 2>&1 || { tail -n 60 "$build.log" >&2 && exit 1; }
   echo "  ${1#"$work/"}: $(grep 'tests passed' "$build.log")"
 }

@@ -12,4 +12,6 @@ find_package(eventlog 0.1 REQUIRED COMPONENTS ${components})
 foreach(name compile ${components})
   add_library(eventlog_${name} INTERFACE)
 endforeach()
+function(eventlog_unity)  # only speeds up that build
+endfunction()
 add_subdirectory(examples)
