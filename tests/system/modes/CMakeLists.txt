@@ -22,6 +22,6 @@ eventlog_unity(eventlog_modes 40000)
 target_link_libraries(torture PRIVATE eventlog_modes eventlog_test_paths)
 target_compile_definitions(torture PRIVATE EVENTLOG_HAS_MODES)
 
-set(eventlog_test_slots 4)
+set(eventlog_test_slots 3)
 eventlog_test(modes modes_test.cc)
 target_link_libraries(modes_tests PRIVATE eventlog_modes)
