@@ -1,14 +1,20 @@
-# Builds each program with one command, as in a Makefile: compiler, source and pkg-config flags.
+# Compiles and links each program as a Makefile would, with only the flags from pkg-config.
 set(ENV{PKG_CONFIG_PATH} ${PREFIX}/${LIBDIR}/pkgconfig)
 set(build ${BUILD}/tests/system/cmake_package/pkg_config)
 file(REMOVE_RECURSE ${build})
 file(MAKE_DIRECTORY ${build})
 
+if(NOT CCACHE)
+  set(CCACHE "")
+endif()
+
 function(build_and_run program package)
   execute_process(COMMAND ${PKG_CONFIG} --cflags --libs ${ARGN} ${package}
     OUTPUT_VARIABLE flags OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   separate_arguments(flags UNIX_COMMAND ${flags})
-  execute_process(COMMAND ${COMPILER} -std=c++20 ${PACKAGE}/${program}.cc ${flags} -o ${program}
+  execute_process(COMMAND ${CCACHE} ${COMPILER} -std=c++20 -c ${PACKAGE}/${program}.cc ${flags}
+    WORKING_DIRECTORY ${build} COMMAND_ERROR_IS_FATAL ANY)
+  execute_process(COMMAND ${COMPILER} ${program}.o ${flags} -o ${program}
     WORKING_DIRECTORY ${build} COMMAND_ERROR_IS_FATAL ANY)
   execute_process(COMMAND ./${program} WORKING_DIRECTORY ${build} COMMAND_ERROR_IS_FATAL ANY)
 endfunction()
