@@ -15,6 +15,8 @@ unpack() {
   rm -rf "$work/unpacked" && mkdir -p "$work/unpacked/projects"
   git archive "$1" README.md examples | tar -xC "$work/unpacked"
   git archive "$1:$projects" | tar -xC "$work/unpacked/projects"
+  # The oldest tests detect the library by Log::Open, which has since become inline.
+  sed -i 's/Log::Open(/Log::OpenToWrite(/' "$work/unpacked/projects/shared_library/exports.sh"
   cp tests/system/platforms/released_examples.cmake "$work/unpacked/CMakeLists.txt"
   rsync --recursive --checksum --executability --delete "$work/unpacked/" "$work/source"
 }
@@ -26,8 +28,7 @@ check() {
     cmake -S "$1" -B "$build" -DEVENTLOG_SOURCE="$2" --no-warn-unused-cli &&
       cmake --build "$build" --parallel "${JOBS:-$(nproc)}" &&
       # The excluded tests examine how that commit's library was built.
-      ctest --test-dir "$build" --output-on-failure --no-tests=error -j4 \
-        -E '^(exports|flags|only_linked)$'
+      ctest --test-dir "$build" --output-on-failure --no-tests=error -j4 -E '^(flags|only_linked)$'
   } >"$build.log" 2>&1 || { tail -n 60 "$build.log" >&2 && exit 1; }
   echo "  ${1#"$work/"}: $(grep 'tests passed' "$build.log")"
 }
