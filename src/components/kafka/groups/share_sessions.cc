@@ -58,13 +58,14 @@ struct ShareSessions::Session {
       : name(its_name),
         owner(Sasl::SenderOf(opened_by)),
         connection(opened_by.peer().connection),
-        membership(groups, its_name.group),
+        membership(std::in_place, groups, its_name.group),
         holder(groups->NewHolder()) {}
 
   const Name name;
   const Principal owner;
   const uint64_t connection;
-  const ShareMembership membership;
+  // Ends with the session, although a worker thread may keep this object for longer.
+  std::optional<ShareMembership> membership;
   const internal::ShareHolder holder;
   int32_t epoch = 1;  // the session epoch that the next request must have
   bool is_open = true;
@@ -130,7 +131,7 @@ ErrorCode ShareSessions::Enter(const Exchange& exchange, const std::optional<std
     if (sessions_.size() >= kMaxSessions) return ErrorCode::kShareSessionLimitReached;
     *session = std::make_shared<Session>(name, exchange, engine_->shares());
     // Joining fails if the group name is in use by a consumer group.
-    const absl::Status& joined = (*session)->membership.status();
+    const absl::Status& joined = (*session)->membership->status();
     if (!joined.ok()) return CodeOfJoin(joined, ErrorCode::kGroupIdNotFound);
     sessions_.emplace(name, *session);
     ScheduleTick();
@@ -148,6 +149,7 @@ ErrorCode ShareSessions::Enter(const Exchange& exchange, const std::optional<std
 void ShareSessions::End(Session* session) {
   session->is_open = false;
   session->parts.clear();
+  session->membership.reset();
   const auto known = sessions_.find(session->name);
   if (known != sessions_.end() && known->second.get() == session) sessions_.erase(known);
 }
