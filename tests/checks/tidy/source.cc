@@ -4,7 +4,7 @@
 #include <cctype>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
+#include <sstream>
 
 namespace eventlog::tidy {
 namespace {
@@ -112,8 +112,9 @@ Tree ReadTree(const std::string& root) {
     }
     SourceFile file{path, {}};
     if (IsText(path)) {
-      std::ifstream in(entry->path(), std::ios::binary);
-      file.text.assign(std::istreambuf_iterator<char>(in), {});
+      std::ostringstream text;
+      text << std::ifstream(entry->path(), std::ios::binary).rdbuf();
+      file.text = std::move(text).str();
     }
     tree.push_back(std::move(file));
   }
