@@ -208,12 +208,14 @@ void LogTail::PublishSynced() {
   }
 }
 
+// A guest does not expose records earlier than the owner does, unless it must. Otherwise a later
+// read in another process could miss a record that this one has returned.
 void LogTail::PublishProven() {
-  const bool can_wait = waits_for_writer() || AwaitOwnersSync();
+  const bool leaves_to_owner = !waits_for_writer() && AwaitOwnersSync();
   PublishSynced();
-  if (unproven_.empty()) return;
+  if (unproven_.empty() || leaves_to_owner) return;
   const absl::Duration waited =
-      can_wait ? clock_->Monotonic() - unproven_.front().since : absl::InfiniteDuration();
+      waits_for_writer() ? clock_->Monotonic() - unproven_.front().since : absl::InfiniteDuration();
   if (!sync_.Try(waited, [this] { return journal_.Sync(); })) return;
   synced_upto_ = unproven_.back().group->group.sequence;
   PublishSynced();

@@ -44,8 +44,8 @@ class LogTail {
   // it (reader_sync.h). If `clock` is null, all written records are exposed. The clock must outlive
   // this object.
   //
-  // If `synced` is set, Refresh exposes every record that was acknowledged before the call. To do
-  // so, it immediately fsyncs the journal groups that `synced` does not report as synced. It
+  // If `synced` is set, Refresh exposes every record that was acknowledged before the call. It
+  // fsyncs the journal only if `synced` does not report a necessary group as synced in time. It
   // fails with DataLoss (kCorruptData) if a group that is reported as synced cannot be read.
   LogTail(std::shared_ptr<LogMetadata> metadata, Clock* clock, SyncedByWriter synced = nullptr);
 

@@ -72,6 +72,26 @@ TEST_CASE("LogTail hides a record with disk durability until it is known to be f
   CHECK(fixture.files.Count("SyncData") == 1);
 }
 
+TEST_CASE("the LogTail of a guest exposes a record no earlier than the owner does", "[inspect]") {
+  Fixture fixture;
+  std::optional<uint64_t> synced = 0;
+  LogTail tail(LogMetadata::Open(&fixture.files, "log").value(), &fixture.clock,
+               [&](uint64_t /*generation*/) { return synced; });
+  REQUIRE(fixture.disk.Append({.value = "b"}).ok());
+  REQUIRE(fixture.disk.Append({.value = "c"}).ok());
+  for (int i = 0; i < 2; ++i) {
+    REQUIRE(tail.Refresh().ok());
+    CHECK(fixture.EndOf(tail, 1) == 2);
+    fixture.clock.Advance(absl::Seconds(1));
+  }
+  CHECK(fixture.files.Count("SyncData") == 0);
+
+  synced = std::nullopt;  // an unknown owner may have acknowledged it
+  REQUIRE(tail.Refresh().ok());
+  CHECK(fixture.EndOf(tail, 1) == 3);
+  CHECK(fixture.files.Count("SyncData") == 1);
+}
+
 TEST_CASE("if LogTail's own fsync fails, it hides unconfirmed records until the next checkpoint",
           "[inspect]") {
   Fixture fixture;
