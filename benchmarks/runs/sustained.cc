@@ -1,5 +1,6 @@
 // Writes for minutes, through segment rolls, checkpoints and deletions. Reports the longest pause
-// of each kind of call at a fixed rate, and then the throughput of an unlimited writer.
+// of each kind of call at a fixed rate and under overload, and then the throughput of an unlimited
+// writer.
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <atomic>
@@ -107,6 +108,31 @@ void MeasurePauses(const std::string& parent, double seconds, int64_t megabytes_
              records / seconds / 1000, busy.rolls.load(), busy.deletions.load());
 }
 
+// An unlimited producer fills the journal faster than checkpoints of so many partitions free it.
+void MeasureBackpressure(const std::string& parent, double seconds) {
+  constexpr int32_t kPartitions = 1000;
+  const Scratch scratch(parent);
+  Log log = Value(Log::Open({.directory = scratch / "log"}));
+  const Topic wide = Value(log.OpenTopic("wide", {.partitions = kPartitions}));
+  const Topic orders = Value(log.OpenTopic("orders"));
+  Producer producer = Value(log.NewProducer());
+  const std::string value(100, 'v');
+  SyncedFile synced(scratch / "synced", 4096);
+  int64_t sends = 0;
+  const auto send = [&] {
+    const auto partition = static_cast<int32_t>(sends++ % kPartitions);
+    Check(producer.Send(wide, {.value = value, .partition = partition}));
+  };
+  std::deque<Probe> probes;
+  probes.emplace_back("`Send` to 1,000 `disk` partitions, unlimited", seconds, 10'000, send);
+  probes.emplace_back("`Append` to another `disk` topic", seconds, 1,
+                      [&] { Check(orders.Append({.value = value}).status()); });
+  probes.emplace_back("Bare `pwrite` and `fdatasync`", seconds, 1, [&] { synced.WriteBlocks(); });
+  fmt::print("| Call | p99 | Longest |\n|---|--:|--:|\n");
+  for (Probe& probe : probes) probe.JoinAndPrint();
+  fmt::print("\n{:.0f} s at {:.0f} sends/s\n\n", seconds, static_cast<double>(sends) / seconds);
+}
+
 // Returns the calls per second.
 double Repeat(double seconds, int calls_per_clock_read, const Work& call) {
   double calls = 0;
@@ -158,11 +184,12 @@ int main(int argc, char** argv) {
   int64_t megabytes_per_second = 50;
   std::string directory = std::filesystem::temp_directory_path().string();
   CLI::App app("Measures pauses and throughput under sustained load. Needs 10 GB of disk space.");
-  app.add_option("--seconds", seconds, "duration at the fixed rate; the rest takes a third");
+  app.add_option("--seconds", seconds, "duration at the fixed rate; the rest takes half as long");
   app.add_option("--rate", megabytes_per_second, "the fixed rate, in MB/s");
   app.add_option("--directory", directory, "the parent of temporary directories");
   CLI11_PARSE(app, argc, argv);
   eventlog::bench::MeasurePauses(directory, seconds, megabytes_per_second);
+  eventlog::bench::MeasureBackpressure(directory, seconds / 6);
   eventlog::bench::MeasureThroughput(directory, seconds / 6);
   return 0;
 }

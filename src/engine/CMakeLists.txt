@@ -4,7 +4,7 @@ target_sources(eventlog PRIVATE
   append/appender.cc append/partitioned_records.cc append/partitioner.cc append/record_check.cc
   append/write.cc append/write_batch_state.cc
   keys/expectations.cc keys/key_placement.cc keys/key_search.cc keys/version_collisions.cc
-  maintenance/background_tasks.cc maintenance/scheduler.cc
+  maintenance/background_tasks.cc maintenance/scheduler.cc maintenance/write_throttle.cc
   offsets/group_offsets.cc offsets/offset_records.cc
   queues/acknowledgements.cc queues/dead_letter.cc queues/queues.cc
   replicas/replica_applier.cc replicas/replica_copier.cc replicas/replicator.cc
@@ -15,7 +15,7 @@ target_sources(eventlog PRIVATE
 target_sources(eventlog_cold PRIVATE
   engine.cc engine_shared.cc log_options.cc
   maintenance/checkpointer.cc maintenance/compactor.cc maintenance/eraser.cc
-  maintenance/retention_manager.cc maintenance/retention_rules.cc
+  maintenance/retention_manager.cc maintenance/retention_rules.cc maintenance/seal_partitions.cc
   queues/job_outcomes.cc queues/queues_jobs.cc
   storage/destroy.cc storage/locked_directory.cc storage/log_loader.cc storage/log_storage.cc
   storage/recovery.cc

@@ -39,7 +39,8 @@ class Call {
 };
 
 // Scope of a public API call that reads. In a guest, it first loads new data from the log's files,
-// so that the call sees every write that has been acknowledged in any process.
+// so that the call sees every write that has been acknowledged in any process. In the owner, it
+// sees every journaled record that a guest has read.
 class ReadingCall {
  public:
   explicit ReadingCall(Engine* engine)
@@ -49,7 +50,9 @@ class ReadingCall {
   ReadingCall(Engine* engine, Refresh refresh)
       : call_(engine),
         status_(call_.status().ok() && engine->is_guest() ? refresh(engine->role().tailer())
-                                                          : call_.status()) {}
+                                                          : call_.status()) {
+    if (status_.ok() && engine->role().sharing() != nullptr) engine->journal()->AwaitPublished();
+  }
   const absl::Status& status() const { return status_; }
 
  private:

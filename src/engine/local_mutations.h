@@ -41,7 +41,9 @@ class LocalMutations {
   const WriteEnvironment& write_environment() const { return environment_.writes; }
 
   absl::Status CheckWritable() const;
-  absl::Status PrepareSend() const { return environment_.writes.appender->EnsureJournalSpace(); }
+  absl::Status PrepareSend(int64_t journal_bytes) const {
+    return environment_.writes.appender->EnsureJournalSpace(journal_bytes);
+  }
   absl::StatusOr<int64_t> Append(const TopicState& topic, int32_t partition,
                                  const ProducerRecord& record, const LogMoment& now) const {
     return environment_.writes.appender->Append(topic, partition, {&record, 1}, now);

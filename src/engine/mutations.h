@@ -43,8 +43,8 @@ class Mutations {
 
   // Does not block. A guest uses the owner's last known state.
   virtual absl::Status CheckWritable() const = 0;
-  // Call it before a Producer queues a record.
-  virtual absl::Status PrepareSend() = 0;
+  // Call it before a Producer queues a record that will add `journal_bytes` to the journal.
+  virtual absl::Status PrepareSend(int64_t journal_bytes) = 0;
   // The slow path of Topic::Append, for a validated record. Returns its offset.
   virtual absl::StatusOr<int64_t> Append(const TopicState& topic, int32_t partition,
                                          const ProducerRecord& record, const LogMoment& now) = 0;

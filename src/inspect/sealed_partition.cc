@@ -9,6 +9,7 @@
 #include "format/file_names.h"
 #include "inspect/stored_file.h"
 #include "io/directory_lock.h"
+#include "io/durable_file.h"
 #include "segment/segment_scan.h"
 
 namespace eventlog::inline v1::inspect {
@@ -265,7 +266,10 @@ absl::Status SealedPartition::Sync() {
     EVENTLOG_RETURN_IF_ERROR((*file)->SyncData());
     segment.synced_upto = segment.end_offset;
   }
-  return metadata_->file_system()->SyncDirectory(directory_);
+  EVENTLOG_RETURN_IF_ERROR(metadata_->file_system()->SyncDirectory(directory_));
+  // The directory itself may be new, unless a checkpoint references one of its segments.
+  if (proven_.segment_base_offset >= 0) return absl::OkStatus();
+  return metadata_->file_system()->SyncDirectory(internal::ParentDirectory(directory_));
 }
 
 // Calls `once`. If it fails because another process has changed the files, reloads the partition

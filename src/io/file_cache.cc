@@ -11,8 +11,6 @@ namespace eventlog::inline v1::internal {
 namespace {
 
 constexpr int64_t kWritebackBytes = 2 << 20;
-// For smaller amounts, rewriting the file's last page would be a large part of the I/O.
-constexpr int64_t kMinFileWritebackBytes = 64 << 10;
 
 }  // namespace
 
@@ -77,12 +75,12 @@ void FileCache::NoteWritten(const std::string& path, int64_t bytes) {
   schedule_writeback_();
 }
 
-void FileCache::StartWriteback() {
+void FileCache::StartWriteback(int64_t min_bytes) {
   std::vector<std::string> paths;
   {
     MutexLock lock(&mutex_);
     for (const Named* named : dirty_) {
-      if (named->second.new_bytes >= kMinFileWritebackBytes) paths.push_back(named->first);
+      if (named->second.new_bytes >= min_bytes) paths.push_back(named->first);
     }
   }
   for (const std::string& path : paths) {

@@ -46,9 +46,10 @@ class FileCache {
   void MarkDirty(const std::string& path);
   // Counts bytes that were written to `path`, and schedules writeback after every 2 MiB.
   void NoteWritten(const std::string& path, int64_t bytes);
-  // Starts writeback of the files that have many new bytes. Otherwise a checkpoint would write a
-  // minute's data at once, and delay every other fsync on the device. Blocks if the device is busy.
-  void StartWriteback();
+  // Starts writeback of the files that have at least `min_bytes` new bytes. Otherwise a checkpoint
+  // would write a minute's data at once, and delay every other fsync on the device. Blocks if the
+  // device is busy.
+  void StartWriteback(int64_t min_bytes);
   // Fsyncs `path` if it is dirty, and otherwise returns OK immediately. Every write that completed
   // before the call is then durable. If another caller is using the file, it remains marked dirty
   // until the next Sync.

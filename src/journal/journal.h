@@ -131,14 +131,21 @@ class Journal {
   uint64_t written_upto() const { return next_sequence_ - 1; }
   // Returns the sequence number of the last group that is known to be durable.
   uint64_t synced_upto() const { return synced_upto_.load(std::memory_order_acquire); }
+  // Guests see a synced group just before the partitions of the owner do. Waits until the
+  // partitions have caught up, which involves no I/O.
+  void AwaitPublished() EVENTLOG_LOCKS(publish_mutex_) {
+    if (is_publishing_.load()) const MutexLock lock(&publish_mutex_);
+  }
 
   // Latencies of the fsyncs that appends wait for: those of the journal, and the segment fsyncs of
   // bulk writes.
   SyncTimes* sync_times() { return &sync_times_; }
 
   const JournalFiles& files() const { return files_; }
-  // Returns whether a checkpoint is required before more records are accepted.
+  int64_t max_bytes() const { return max_bytes_; }
+  // Whether the groups that no checkpoint covers exceed max_bytes, or half of it.
   bool IsFull() const { return files_.live_bytes() > max_bytes_; }
+  bool IsHalfFull() const { return 2 * files_.live_bytes() > max_bytes_; }
   // Returns the maximum number of bytes that a checkpoint may journal again instead of sealing them
   // (see CarryOver). The limit keeps this work small relative to the space that a checkpoint frees
   // and the time that it takes.
@@ -191,6 +198,7 @@ class Journal {
   // log is poisoned, wakes all waiting threads.
   void WakeNextLeader(Wakeups* wakeups) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void RunGroup(const JournalClients& members, bool sync) EVENTLOG_LOCKS(mutex_);
+  void PublishShared(const JournalClients& members) EVENTLOG_LOCKS(publish_mutex_);
   absl::Status WriteGroup(const JournalClients& members, bool sync) EVENTLOG_LOCKS(mutex_);
   absl::Status ReplicateGroup(const JournalClients& members, bool sync);
   absl::Status WriteReserved(const JournalClients& members, bool sync) EVENTLOG_LOCKS(mutex_);
@@ -220,6 +228,8 @@ class Journal {
   absl::Duration last_group_ = absl::ZeroDuration();
   std::atomic<uint64_t> synced_upto_{0};
   SyncTimes sync_times_;
+  Mutex publish_mutex_;  // acquired before the lock of a partition
+  std::atomic<bool> is_publishing_{false};
 
   Mutex mutex_;
   bool leading_ ABSL_GUARDED_BY(mutex_) = false;

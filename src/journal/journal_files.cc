@@ -354,9 +354,14 @@ bool JournalFiles::ReserveInCurrent(int64_t bytes) {
   // further groups to it, so that Shrink can remove it.
   const bool used_up = position_ > 0 && current_->bytes > max_bytes_;
   if (used_up || start + RoundUp(bytes, kJournalBlockBytes) > current_->bytes) return false;
-  live_bytes_.store(live_bytes() + start - position_, std::memory_order_relaxed);
-  position_ = start;
+  AdvanceTo(start);
   return true;
+}
+
+void JournalFiles::AdvanceTo(int64_t position) {
+  const int64_t added_bytes = position - std::exchange(position_, position);
+  live_bytes_.store(live_bytes() + added_bytes, std::memory_order_relaxed);
+  written_bytes_.store(written_bytes() + added_bytes, std::memory_order_relaxed);
 }
 
 absl::Status JournalFiles::Reserve(int64_t bytes, bool* left, bool* sync_failed) {
@@ -418,8 +423,7 @@ absl::Status JournalFiles::Write(std::string_view group, uint64_t sequence, bool
   MutexLock lock(&mutex_);
   last_place_ = {current_->number, at};
   current_->last_sequence = sequence;
-  position_ = end;
-  live_bytes_.store(live_bytes() + end - at, std::memory_order_relaxed);
+  AdvanceTo(end);
   // The other counters change only when the position passes the middle of the file.
   const int64_t middle = current_->bytes / 2;
   if (at - kJournalBlockBytes < middle && middle <= end) UpdateCounters();

@@ -103,6 +103,9 @@ class JournalFiles {
   bool CloseOtherFile();
   // Any thread: returns the number of journal bytes that no checkpoint covers yet.
   int64_t live_bytes() const { return live_bytes_.load(std::memory_order_relaxed); }
+  // Any thread: returns the total size of the groups written so far, with their padding. Unlike
+  // live_bytes, it does not jump when the current file changes.
+  int64_t written_bytes() const { return written_bytes_.load(std::memory_order_relaxed); }
   // Any thread: returns the size of all files.
   int64_t bytes() const EVENTLOG_LOCKS(mutex_);
   // Any thread: returns the size up to which the journal should grow: max_bytes, or less if disk
@@ -147,6 +150,7 @@ class JournalFiles {
   // Reserves `bytes` in the current file by aligning position_ for the next group. Returns false if
   // the group does not fit.
   bool ReserveInCurrent(int64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void AdvanceTo(int64_t position) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status SyncFiles() EVENTLOG_LOCKS(mutex_);
   absl::StatusOr<JournalList> ReadList() const;
   absl::Status WriteList(std::vector<JournalListEntry> files);
@@ -189,6 +193,7 @@ class JournalFiles {
   bool was_reuse_attempted_ ABSL_GUARDED_BY(mutex_) = false;
   // Written under mutex_.
   std::atomic<int64_t> live_bytes_{0};
+  std::atomic<int64_t> written_bytes_{0};
   std::atomic<bool> wants_spare_{false};
   std::atomic<bool> must_reuse_{false};
 };

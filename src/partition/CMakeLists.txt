@@ -3,7 +3,7 @@ target_sources(eventlog PRIVATE
   key_table.cc open_batch.cc partition.cc partition_append.cc partition_arena.cc partition_bulk.cc
   partition_copy.cc partition_journal.cc partition_keys.cc partition_read.cc partition_seal.cc
   partition_written.cc receipt.cc record_keys.cc segment_rewriter.cc segment_set.cc superseded.cc
-  tail.cc unsynced_files.cc)
+  tail.cc sealing.cc unsynced_files.cc)
 target_sources(eventlog_cold PRIVATE
   compaction.cc encoded_batch.cc partition_recovery.cc partition_replace.cc partition_retention.cc
   key_summaries.cc record_removal.cc restore_gap.cc segment_repair.cc)

@@ -15,6 +15,11 @@ void UnsyncedFiles::AddDirectory() {
   has_directory_ = true;
 }
 
+void UnsyncedFiles::AddParent() {
+  MutexLock lock(&mutex_);
+  has_parent_ = true;
+}
+
 void UnsyncedFiles::Forget(const std::shared_ptr<Segment>& segment) {
   MutexLock lock(&mutex_);
   std::erase(segments_, segment);
@@ -25,6 +30,7 @@ void UnsyncedFiles::Clear() {
   failure_ = absl::OkStatus();
   MutexLock lock(&mutex_);
   segments_.clear();
+  has_parent_ = false;
   has_directory_ = false;
 }
 
@@ -48,18 +54,22 @@ absl::Status UnsyncedFiles::Sync() {
   if (!failure_.ok()) return OwnCopy(failure_);
   std::vector<std::shared_ptr<Segment>> segments;
   bool has_directory = false;
+  bool has_parent = false;
   {
     MutexLock lock(&mutex_);
     segments.swap(segments_);
     has_directory = std::exchange(has_directory_, false);
+    has_parent = has_directory && std::exchange(has_parent_, false);
   }
   absl::Status synced;
   for (const auto& segment : segments) {
     if (synced.ok()) synced = segment->Sync();
   }
   if (synced.ok() && has_directory) synced = file_system_->SyncDirectory(directory_);
+  if (synced.ok() && has_parent) synced = file_system_->SyncDirectory(ParentDirectory(directory_));
   if (synced.ok()) return synced;
   for (const auto& segment : segments) Add(segment);
+  if (has_parent) AddParent();
   if (has_directory) AddDirectory();
   return NoteResult(std::move(synced));
 }

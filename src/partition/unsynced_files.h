@@ -23,6 +23,8 @@ class UnsyncedFiles {
   // Call these after the change.
   void Add(const std::shared_ptr<Segment>& segment);
   void AddDirectory();
+  // The directory was created, so its next fsync must be followed by one of its parent.
+  void AddParent();
   void Forget(const std::shared_ptr<Segment>& segment);
   // Forgets all changes, and a failure.
   void Clear();
@@ -47,6 +49,7 @@ class UnsyncedFiles {
   mutable Mutex mutex_;
   std::vector<std::shared_ptr<Segment>> segments_ ABSL_GUARDED_BY(mutex_);
   bool has_directory_ ABSL_GUARDED_BY(mutex_) = false;
+  bool has_parent_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -12,9 +12,9 @@
 
 namespace eventlog::inline v1::internal {
 
-absl::Status Appender::EnsureJournalSpace() const {
+absl::Status Appender::EnsureJournalSpace(int64_t queued_bytes) const {
   EVENTLOG_RETURN_IF_ERROR(environment_.role->CheckWritable());
-  return environment_.tasks->BeforeAppend();
+  return environment_.tasks->BeforeAppend(queued_bytes);
 }
 
 absl::StatusOr<int64_t> Appender::Append(const TopicState& topic, int32_t partition,
@@ -52,7 +52,8 @@ absl::StatusOr<Appended> Appender::BeginEncoded(const TopicState& topic, int32_t
                                                 const Appended& after) const {
   EVENTLOG_RETURN_IF_ERROR(topic.CheckNotDeleted());
   EVENTLOG_RETURN_IF_ERROR(environment_.replicator->AwaitReplicas(topic));
-  EVENTLOG_RETURN_IF_ERROR(EnsureJournalSpace());
+  const bool is_queued = topic.is_journaled() && batch.records.size() < Partition::kBulkBytes;
+  EVENTLOG_RETURN_IF_ERROR(EnsureJournalSpace(is_queued ? std::ssize(batch.records) : 0));
   Partition* const target = topic.partition(partition).get();
   if (environment_.storage->kind() != LogKind::kReplicated)
     return target->AppendEncoded(batch, now, after);

@@ -1,6 +1,6 @@
 // Runs atomic writes, and the appends that Partition::TryAppend could not complete. An append
-// first makes a checkpoint if the journal is full. It then calls Partition::Append, and waits in
-// AwaitAppends until the records are acknowledged.
+// first waits for space in the journal. It then calls Partition::Append, and waits in AwaitAppends
+// until the records are acknowledged.
 #pragma once
 
 #include <cstdint>
@@ -40,7 +40,7 @@ class Appender {
 
   // Checks that this process may append, and calls BackgroundTasks::BeforeAppend. The other methods
   // call it themselves.
-  absl::Status EnsureJournalSpace() const;
+  absl::Status EnsureJournalSpace(int64_t queued_bytes = 0) const;
 
   // Appends records to one partition, waits until they are acknowledged, and returns the first
   // offset.

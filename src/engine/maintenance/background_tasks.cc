@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <vector>
 
+#include "engine/maintenance/seal_partitions.h"
 #include "eventlog/status_macros.h"
 
 namespace eventlog::inline v1::internal {
@@ -12,6 +14,8 @@ namespace {
 // Delay between a segment roll and the retention check that follows it. The delay limits the rate
 // of checkpoints, because each retention check that deletes records makes a checkpoint.
 constexpr absl::Duration kAfterRoll = absl::Seconds(1);
+// For smaller amounts, rewriting the file's last page would be a large part of the I/O.
+constexpr int64_t kMinWritebackBytes = 64 << 10;
 
 }  // namespace
 
@@ -23,11 +27,11 @@ BackgroundTasks::BackgroundTasks(const TasksEnvironment& environment)
       journal_task_(environment_.scheduler->Add([this] { MaintainJournal(); })),
       keys_task_(environment_.scheduler->Add([this] { IndexKeys(); })),
       writeback_task_(environment_.scheduler->Add(
-          [this] { environment_.storage->files()->StartWriteback(); })) {}
+          [this] { environment_.storage->files()->StartWriteback(kMinWritebackBytes); })) {}
 
 // The journal itself never rejects records for being full. Its size is bounded only because every
 // append first calls this function.
-absl::Status BackgroundTasks::BeforeAppend() {
+absl::Status BackgroundTasks::BeforeAppend(int64_t queued_bytes) {
   if (environment_.options->memory) {
     // A memory log gains no durability from sealing batches. It seals them only if a topic has a
     // retention limit, because retention deletes whole segments.
@@ -36,14 +40,25 @@ absl::Status BackgroundTasks::BeforeAppend() {
     return absl::OkStatus();
   }
   const JournalFiles& files = journal()->files();
-  if (journal()->IsFull() || files.MustReuse()) {
-    EVENTLOG_RETURN_IF_ERROR(environment_.checkpointer->FreeFullJournal());
-  }
-  if (environment_.checkpointer->IsJournalAtTarget() || files.WantsSpare()) {
-    environment_.scheduler->Schedule(journal_task_, absl::ZeroDuration());
+  if (environment_.checkpointer->IsJournalAtTarget() || files.WantsSpare() || files.MustReuse()) {
+    EVENTLOG_RETURN_IF_ERROR(AwaitJournalSpace(queued_bytes));
   }
   ScheduleAging();
   return absl::OkStatus();
+}
+
+absl::Status BackgroundTasks::AwaitJournalSpace(int64_t queued_bytes) {
+  Checkpointer* const checkpointer = environment_.checkpointer;
+  if (!journal_scheduled_.load() && !journal_scheduled_.exchange(true)) {
+    environment_.scheduler->Schedule(journal_task_, absl::ZeroDuration());
+  }
+  if (journal()->files().MustReuse()) return checkpointer->FreeJournal();
+  if (!journal()->IsHalfFull()) return absl::OkStatus();
+  // Throttling helps only if another thread makes the checkpoint.
+  const bool has_space = environment_.scheduler->callers_run_tasks()
+                             ? !journal()->IsFull()
+                             : checkpointer->throttle()->Admit(queued_bytes);
+  return has_space ? absl::OkStatus() : checkpointer->FreeJournal();
 }
 
 void BackgroundTasks::ScheduleFor(const TopicConfig& config) {
@@ -90,6 +105,7 @@ void BackgroundTasks::MakeCheckpoint() {
 }
 
 void BackgroundTasks::MaintainJournal() {
+  journal_scheduled_.store(false);
   if (environment_.health->poisoned()) return;
   static_cast<void>(environment_.checkpointer->FreeJournalAtTarget());
   journal()->PrepareSpare();
@@ -109,14 +125,19 @@ void BackgroundTasks::SealAged() {
 absl::StatusOr<bool> BackgroundTasks::SealOlderThan(absl::Duration age) {
   EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
   const std::vector<std::shared_ptr<Partition>> partitions = environment_.topics->Partitions();
-  std::vector<absl::StatusOr<bool>> left(partitions.size(), false);
-  const auto seal = [&](std::size_t i) {
-    if (!environment_.health->poisoned()) left[i] = partitions[i]->SealOlderThan(age);
-    return absl::OkStatus();  // a failure must not block the other partitions
-  };
-  EVENTLOG_RETURN_IF_ERROR(environment_.role->ForEachPartition(partitions.size(), seal));
-  for (const absl::StatusOr<bool>& each : left) EVENTLOG_RETURN_IF_ERROR(each);
-  return std::any_of(left.begin(), left.end(), [](const auto& each) { return *each; });
+  std::vector<std::shared_ptr<Partition>> aged;
+  bool has_younger = false;
+  for (const auto& partition : partitions) {
+    const std::optional<absl::Duration> unsealed = partition->UnsealedAge();
+    if (!unsealed.has_value()) continue;
+    if (*unsealed >= age) aged.push_back(partition);
+    has_younger = has_younger || *unsealed < age;
+  }
+  const absl::Status sealed = SealPartitions(aged, *environment_.storage, *environment_.role);
+  EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
+  for (const auto& partition : partitions) partition->RollIfAged();
+  EVENTLOG_RETURN_IF_ERROR(sealed);
+  return has_younger;
 }
 
 // Builds the key index of one segment and then reschedules itself, so that other tasks can run in

@@ -34,9 +34,10 @@ class BackgroundTasks {
  public:
   explicit BackgroundTasks(const TasksEnvironment& environment);
 
-  // Makes a checkpoint if the journal is full, and schedules the tasks that new records will need.
-  // Call it before appending records. Can fail with ResourceExhausted (kDiskFull).
-  absl::Status BeforeAppend();
+  // Waits for space in the journal, and schedules the tasks that new records will need. Call it
+  // before appending records. For `queued_bytes`, see WriteThrottle::Admit. Can fail with
+  // ResourceExhausted (kDiskFull).
+  absl::Status BeforeAppend(int64_t queued_bytes = 0);
   // Schedules the tasks that a new or altered topic needs.
   void ScheduleFor(const TopicConfig& config);
   // Makes a checkpoint within `checkpoint_interval`.
@@ -51,6 +52,7 @@ class BackgroundTasks {
 
  private:
   Journal* journal() const { return environment_.storage->journal(); }
+  absl::Status AwaitJournalSpace(int64_t queued_bytes);
   void ScheduleAging();
   void ScheduleAgingTasks();
   void ScheduleAfterRoll();
@@ -66,6 +68,7 @@ class BackgroundTasks {
   const Scheduler::TaskId journal_task_;
   const Scheduler::TaskId keys_task_;
   const Scheduler::TaskId writeback_task_;
+  std::atomic<bool> journal_scheduled_{false};
   std::atomic<bool> aging_scheduled_{false};
   std::atomic<bool> written_since_aging_{false};
 };

@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "catalog/checkpoint_file.h"
+#include "engine/maintenance/seal_partitions.h"
 #include "engine/storage/recovery.h"
 #include "format/file_names.h"
 #include "partition/carry_over.h"
@@ -19,6 +20,7 @@ constexpr int64_t kClosedJournalBytes = 1 << 20;
 
 Checkpointer::Checkpointer(CheckpointerEnvironment environment)
     : environment_(std::move(environment)),
+      throttle_(environment_.storage, environment_.topics),
       target_(environment_.options->tuning.journal_bytes, Now()) {}
 
 void Checkpointer::OpenFile() {
@@ -29,6 +31,7 @@ void Checkpointer::OpenFile() {
 void Checkpointer::Adopt(const Checkpoint& checkpoint) {
   generation_ = checkpoint.generation;
   leader_epoch_ = checkpoint.leader_epoch;
+  throttle_.Reset();
 }
 
 absl::Status Checkpointer::Make() {
@@ -46,10 +49,12 @@ absl::Status Checkpointer::MakeLast() {
   return MakeLocked(Purpose::kClose, {});
 }
 
-absl::Status Checkpointer::FreeFullJournal() {
+absl::Status Checkpointer::FreeJournal() {
   FairMutexLock lock(&mutex_);
   if (journal()->IsFull()) return MakeLocked(Purpose::kFreeJournal, {});
-  if (!journal()->files().MustReuse()) return absl::OkStatus();  // another thread has freed it
+  if (!journal()->IsHalfFull() && !journal()->files().MustReuse()) {
+    return absl::OkStatus();  // another thread has freed it
+  }
   absl::Status freed = MakeLocked(Purpose::kFreeJournal, {});
   if (!IsRefusal(freed)) return freed;
   journal()->NoteReuseAttempt();  // the current file may still have room for records
@@ -81,9 +86,8 @@ absl::StatusOr<Journal::Mark> Checkpointer::MarkAndSeal(
                             journal()->SyncAndMark([&](GroupBuilder* group, int64_t room) {
                               carried.Collect(group, room);
                             }));
-  const auto& unsealed = mark.carried ? carried.left() : partitions;
-  const auto seal = [&](std::size_t i) { return unsealed[i]->SealAll(); };
-  EVENTLOG_RETURN_IF_ERROR(environment_.role->ForEachPartition(unsealed.size(), seal));
+  EVENTLOG_RETURN_IF_ERROR(SealPartitions(mark.carried ? carried.left() : partitions,
+                                          *environment_.storage, *environment_.role));
   return mark;
 }
 
@@ -96,6 +100,7 @@ absl::StatusOr<Journal::Mark> Checkpointer::MarkAndSeal(
 // 6. Free the journal files before the marked position.
 absl::Status Checkpointer::MakeLocked(Purpose purpose, absl::Span<const LogStart> log_starts) {
   EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
+  const WriteThrottle::Checkpointing checkpointing(&throttle_);
   const absl::Duration begun = Now();
   const int64_t max_carried_bytes =
       purpose == Purpose::kFreeJournal ? journal()->max_carried_bytes() : 0;

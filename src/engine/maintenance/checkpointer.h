@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "base/fair_mutex.h"
+#include "engine/maintenance/write_throttle.h"
 #include "engine/role.h"
 #include "engine/storage/log_storage.h"
 #include "engine/topics/checkpointed_topic.h"
@@ -61,10 +62,11 @@ class Checkpointer {
   }
   // Like Make, and also deletes most of the journal's files. For a log that is closing.
   absl::Status MakeLast() EVENTLOG_LOCKS(mutex_);
-  // Makes a checkpoint if the journal is full, or must reuse a file because it cannot grow.
+  // Makes a checkpoint if the journal is half full, or must reuse a file because it cannot grow.
   // Partitions with few new records are not sealed; their records are written to the journal again
   // (see partition/carry_over.h). Fails for lack of space only if the journal is full.
-  absl::Status FreeFullJournal() EVENTLOG_LOCKS(mutex_);
+  absl::Status FreeJournal() EVENTLOG_LOCKS(mutex_);
+  WriteThrottle* throttle() { return &throttle_; }
   bool IsJournalAtTarget() const { return target_.IsReached(journal()->files().live_bytes()); }
   // If the journal is at its target size, raises the target or makes such a checkpoint.
   absl::Status FreeJournalAtTarget() EVENTLOG_LOCKS(mutex_);
@@ -113,6 +115,7 @@ class Checkpointer {
 
   const CheckpointerEnvironment environment_;
   FairMutex mutex_;
+  WriteThrottle throttle_;
   JournalTarget target_;                // changed under mutex_
   std::unique_ptr<ReplacedFile> file_;  // used under mutex_, or by the thread that opens the log
   std::atomic<uint64_t> generation_{0};

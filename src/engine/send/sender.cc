@@ -1,12 +1,18 @@
 #include "engine/send/sender.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "eventlog/status_macros.h"
 #include "partition/append_wait.h"
 
 namespace eventlog::inline v1::internal {
+namespace {
+
+constexpr absl::Duration kMaxWriteTime = absl::Milliseconds(10);
+
+}  // namespace
 
 Sender::Sender(const SenderEnvironment& environment)
     : environment_(environment),
@@ -89,13 +95,28 @@ void Sender::Run() {
   if (!resolved.ok()) FailAll(resolved);
   absl::Duration next = absl::InfiniteDuration();
   for (const auto& queue : queues) next = std::min(next, queue->FinishRound(now));
-  WriteClosedBatches(due);
+  WriteClosedWhileIdle(due);
   DelistEmpty();
   if (next == SendQueue::kDueNow) {
     ScheduleNow();
   } else if (next != absl::InfiniteDuration()) {
     scheduler_->Schedule(
         task_, std::max(absl::ZeroDuration(), next - environment_.options->clock->Monotonic()));
+  }
+}
+
+// Once further records are waiting, stops after a short time, because their results must not wait
+// for a write to every partition. A later run or the next checkpoint writes the other batches.
+void Sender::WriteClosedWhileIdle(absl::Span<const PendingAppend> appends) const {
+  std::optional<absl::Duration> end;
+  for (const PendingAppend& append : appends) {
+    if (!append.partition->has_closed_batches()) continue;
+    if (scheduled_.load()) {
+      const absl::Duration now = environment_.options->clock->Monotonic();
+      if (now > end.value_or(now)) return;
+      end = end.value_or(now + kMaxWriteTime);
+    }
+    WriteClosed(append.partition.get());
   }
 }
 

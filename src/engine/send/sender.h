@@ -72,6 +72,7 @@ class Sender {
  private:
   // The send task.
   void Run() EVENTLOG_LOCKS(run_mutex_) EVENTLOG_LOCKS(mutex_);
+  void WriteClosedWhileIdle(absl::Span<const PendingAppend> appends) const;
   std::vector<std::shared_ptr<SendQueue>> Queues() EVENTLOG_LOCKS(mutex_);
   void DelistEmpty() EVENTLOG_LOCKS(mutex_);
   void ScheduleNow();

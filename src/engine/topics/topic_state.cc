@@ -21,6 +21,9 @@ void TopicState::SetConfig(const TopicConfig& config) {
   for (const auto& partition : partitions_) partition->SetConfig(of_partition);
   batch_bytes_.store(config.batch_bytes, std::memory_order_relaxed);
   linger_ms_.store(config.linger_ms, std::memory_order_relaxed);
+  is_journaled_.store(of_partition.acknowledgement == Acknowledgement::kDisk ||
+                          of_partition.acknowledgement == Acknowledgement::kReplicas,
+                      std::memory_order_relaxed);
   needs_replicas_.store(config.durability == Durability::kReplicated, std::memory_order_relaxed);
   key_rules_.store(KeyRulesOf(config), std::memory_order_relaxed);
   MutexLock lock(&config_mutex_);

@@ -77,6 +77,8 @@ class TopicState {
     return !deleted_.load(std::memory_order_acquire) && !engine_->fork_guard().Forked() &&
            engine_->gate()->is_open();
   }
+  // Whether the topic's records are normally written to the journal.
+  bool is_journaled() const { return is_journaled_.load(std::memory_order_relaxed); }
   // Whether the topic has `replicated` durability.
   bool needs_replicas() const { return needs_replicas_.load(std::memory_order_relaxed); }
   // In a read-only log, whether the partitions' records have been loaded.
@@ -165,6 +167,7 @@ class TopicState {
   std::atomic<int64_t> batch_bytes_{0};
   std::atomic<int64_t> linger_ms_{0};
   std::atomic<KeyRules> key_rules_{0};
+  std::atomic<bool> is_journaled_{false};
   std::atomic<bool> needs_replicas_{false};
   std::atomic<bool> is_read_{false};
   std::atomic<bool> deleted_{false};

@@ -24,7 +24,7 @@ class RemoteOwner final : public OwnerClient {
       : engine_(engine), link_(link), consumers_(consumers) {}
 
   absl::Status CheckWritable() const override;
-  absl::Status PrepareSend() override { return CheckWritable(); }
+  absl::Status PrepareSend(int64_t /*journal_bytes*/) override { return CheckWritable(); }
   absl::StatusOr<int64_t> Append(const TopicState& topic, int32_t partition,
                                  const ProducerRecord& record, const LogMoment& now) override;
   absl::Status AppendParts(absl::Span<GuestPart> parts, int64_t wall_ms) override;

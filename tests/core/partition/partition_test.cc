@@ -121,18 +121,15 @@ TEST_CASE("SealAll writes all records to the segment, and the checkpoint entry c
   REQUIRE(partition->SealAll().ok());
 }
 
-TEST_CASE("batches are sealed when their oldest record is old enough", "[partition]") {
+TEST_CASE("UnsealedAge is the age of the oldest record in the tail", "[partition]") {
   PartitionFixture fixture;
   const auto partition = fixture.Make(0);
   REQUIRE(fixture.Append(partition, Values(1)).ok());
   fixture.clock.Advance(absl::Seconds(9));
-  const auto left = partition->SealOlderThan(absl::Seconds(10));
-  REQUIRE(left.ok());
-  CHECK(*left);
-  CHECK(partition->bytes() == 0);
-  fixture.clock.Advance(absl::Seconds(1));
-  CHECK_FALSE(*partition->SealOlderThan(absl::Seconds(10)));
-  CHECK(partition->bytes() > 0);
+  REQUIRE(fixture.Append(partition, Values(1)).ok());
+  CHECK(partition->UnsealedAge() == absl::Seconds(9));
+  REQUIRE(partition->SealAll().ok());
+  CHECK(partition->UnsealedAge() == std::nullopt);
 }
 
 TEST_CASE("segments roll by size and by age", "[partition]") {
@@ -148,7 +145,7 @@ TEST_CASE("segments roll by size and by age", "[partition]") {
   CHECK(fixture.Exists(fixture.SegmentFile(0, 3)));
   CHECK(fixture.Exists(fixture.SegmentFile(0, 9)));
   fixture.clock.Advance(absl::Minutes(1));
-  REQUIRE(partition->SealOlderThan(absl::Hours(1)).ok());
+  partition->RollIfAged();
   REQUIRE(fixture.Append(partition, Values(1, 10, 10)).ok());
   REQUIRE(partition->SealAll().ok());
   CHECK(fixture.Exists(fixture.SegmentFile(0, 10)));
@@ -176,7 +173,8 @@ TEST_CASE("a bulk write syncs the segment and its directory, and skips the journ
   const auto large = Values(10, kBulk / 8);
   REQUIRE(fixture.Append(partition, large).ok());
   for (const std::string& path : written) CHECK(path == fixture.SegmentFile(0, 0));
-  CHECK(synced.back() == fixture.Name(0).directory);
+  CHECK(synced == std::vector<std::string>{fixture.SegmentFile(0, 0), fixture.Name(0).directory,
+                                           "/log/segments"});
   fixture.disk.Heal();
   auto expected = small;
   expected.insert(expected.end(), large.begin(), large.end());
@@ -580,7 +578,7 @@ TEST_CASE("a failure to trim a segment poisons the log", "[partition]") {
   absl::Status failed;
   if (GENERATE(true, false)) {
     fixture.clock.Advance(absl::Minutes(1));
-    REQUIRE(partition->SealOlderThan(absl::Hours(1)).ok());
+    partition->RollIfAged();
     failed = partition->SyncForCheckpoint(0).status();
   } else {
     failed = partition->TrimForClose();

@@ -3,7 +3,9 @@
 #include <atomic>
 #include <functional>
 #include <future>
+#include <set>
 #include <string>
+#include <thread>
 
 #include "absl/strings/match.h"
 #include "eventlog/testing/fault_file_system.h"
@@ -66,30 +68,119 @@ TEST_CASE("appends and sends continue while segments are deleted or replaced", "
   CHECK(removed.get().ok());
 }
 
-class WritebackCounter final : public ForwardingFiles {
+TEST_CASE("a producer that outruns a checkpoint does not stop other writers", "[scenario][once]") {
+  constexpr int32_t kPartitions = 256;
+  HeldCalls disk;
+  Log log = OpenLog({.directory = "log", .file_system = disk.files()});
+  const Topic wide = *log.OpenTopic("wide", {.partitions = kPartitions});
+  const Topic orders = *log.OpenTopic("orders");
+  disk.Hold("SyncData", ".log");
+  std::atomic<bool> stop = false;
+  std::atomic<int64_t> sent = 0;
+  auto sending = std::async(std::launch::async, [&] {
+    Producer producer = *log.NewProducer({.buffer_bytes = 1 << 20});
+    absl::Status status;
+    for (; !stop && status.ok(); ++sent) {
+      const auto partition = static_cast<int32_t>(sent % kPartitions);
+      status = producer.Send(wide, {.value = kLarge, .partition = partition});
+    }
+    return status.ok() ? producer.Flush() : status;
+  });
+  disk.AwaitCall();
+  std::this_thread::sleep_for(std::chrono::seconds(1));  // enough to fill the journal
+  auto appending = std::async(std::launch::async, [&] {
+    absl::Status status;
+    for (int i = 0; i < 5; ++i) status.Update(orders.Append({.value = "v"}).status());
+    return status;
+  });
+  CHECK(appending.wait_for(std::chrono::minutes(1)) == std::future_status::ready);
+  CHECK(sent * std::ssize(kLarge) < LogTuning().journal_bytes * 5 / 4);
+  stop = true;
+  disk.Release();
+  CHECK(appending.get().ok());
+  CHECK(sending.get().ok());
+}
+
+TEST_CASE("old batches of many partitions are sealed with few fsyncs", "[scenario][once]") {
+  constexpr int32_t kPartitions = 200;
+  MemoryFileSystem memory;
+  FaultFileSystem files(&memory);
+  ManualClock clock;
+  int fsyncs = 0;
+  std::set<std::string> segments;
+  Log log = OpenLog({.directory = "log", .clock = &clock, .file_system = &files});
+  const Topic topic = *log.OpenTopic("t", {.partitions = kPartitions, .linger = absl::Hours(1)});
+  Producer producer = *log.NewProducer();
+  for (int32_t i = 0; i < kPartitions; ++i) {
+    REQUIRE(producer.Send(topic, {.value = "v", .partition = i}).ok());
+  }
+  files.Intercept([&](const FaultFileSystem::Call& call) {
+    if (call.name.starts_with("Sync")) ++fsyncs;
+    if (call.name == "WriteAt" && call.path.ends_with(".log")) segments.emplace(call.path);
+    return absl::OkStatus();
+  });
+  clock.Advance(LogTuning().batch_age - absl::Seconds(1));
+  REQUIRE(log.RunMaintenance().ok());
+  CHECK(segments.empty());
+  clock.Advance(absl::Seconds(1));
+  REQUIRE(log.RunMaintenance().ok());
+  CHECK(std::ssize(segments) == kPartitions);
+  CHECK(fsyncs == 2);
+}
+
+// Calls `on_writeback` in each File::StartWriteback.
+class WritebackWatcher final : public ForwardingFiles {
  public:
-  using ForwardingFiles::ForwardingFiles;
+  WritebackWatcher(FileSystem* inner, std::function<void()> on_writeback)
+      : ForwardingFiles(inner), on_writeback_(std::move(on_writeback)) {}
 
   absl::StatusOr<std::unique_ptr<File>> OpenFile(const std::string& path, Open how) override {
-    struct Counted final : ForwardingFile {
+    struct Watched final : ForwardingFile {
       using ForwardingFile::ForwardingFile;
-      void StartWriteback() override { ++*count; }
-      int* count = nullptr;
+      void StartWriteback() override { on_writeback(); }
+      std::function<void()> on_writeback;
     };
     auto inner = ForwardingFiles::OpenFile(path, how);
     if (!inner.ok()) return inner;
-    auto file = std::make_unique<Counted>(*std::move(inner));
-    file->count = &writebacks;
+    auto file = std::make_unique<Watched>(*std::move(inner));
+    file->on_writeback = on_writeback_;
     return file;
   }
 
-  int writebacks = 0;
+ private:
+  const std::function<void()> on_writeback_;
 };
+
+TEST_CASE("writers make the checkpoints while the background thread is blocked",
+          "[scenario][once]") {
+  const std::thread::id writer = std::this_thread::get_id();
+  std::atomic<bool> blocked = false;
+  std::atomic<bool> released = false;
+  MemoryFileSystem memory;
+  WritebackWatcher files(&memory, [&] {
+    if (std::this_thread::get_id() == writer) return;
+    blocked = true;
+    while (!released) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  });
+  Log log = OpenLog({.directory = "log",
+                     .max_write_bytes = 1 << 20,
+                     .file_system = &files,
+                     .tuning = {.journal_bytes = 2 << 20}});
+  const Topic bulk = *log.OpenTopic("bulk", {.durability = Durability::kProcess});
+  const Topic orders = *log.OpenTopic("orders");
+  absl::Status status;
+  for (int i = 0; i < 300; ++i) status.Update(bulk.Append({.value = kLarge}).status());
+  while (!blocked) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  for (int i = 0; i < 400; ++i) status.Update(orders.Append({.value = kLarge}).status());
+  released = true;
+  CHECK(status.ok());
+}
 
 TEST_CASE("the writeback of segments starts long before a checkpoint", "[scenario][once]") {
   const int32_t partitions = GENERATE(1, 16);
   MemoryFileSystem memory;
-  WritebackCounter files(&memory);
+  int writebacks = 0;
+  WritebackWatcher files(&memory, [&] { ++writebacks; });
   ManualClock clock;
   Log log = OpenLog({.directory = "log", .clock = &clock, .file_system = &files});
   const Topic topic =
@@ -97,9 +188,9 @@ TEST_CASE("the writeback of segments starts long before a checkpoint", "[scenari
   for (int i = 0; i < 1200; ++i) {
     REQUIRE(topic.Append({.value = kLarge, .partition = i % partitions}).ok());
     REQUIRE(log.RunMaintenance().ok());
-    if (i == 100) CHECK(files.writebacks == 0);
+    if (i == 100) CHECK(writebacks == 0);
   }
-  CHECK(files.writebacks >= std::max(4, partitions));
+  CHECK(writebacks >= std::max(4, partitions));
 }
 
 TEST_CASE("background compaction keeps up with a fast writer", "[scenario][once]") {
