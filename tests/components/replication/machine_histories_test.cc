@@ -109,6 +109,17 @@ TEST_CASE("a topic deletion on an isolated leader fails and has no effect on any
   CHECK(OrdersOn(site.a).high_watermark == 1);
 }
 
+TEST_CASE("a replaced leader does not take its successor's position for a truncation",
+          "[replication]") {
+  Site site;
+  REQUIRE(Orders(site.a).Append({.value = "order"}).ok());
+  Consumer reader = *site.a.replica->log().NewConsumer({.topics = {"orders"}});
+  const TopicPartitionOffset stored = {"orders", 0, 2, /*leader_epoch=*/GENERATE(1, 5)};
+  CHECK(ReasonOf(reader.Seek({&stored, 1})) == ErrorReason::kLogTruncated);
+  site.network.Isolate("a");
+  CHECK(ReasonOf(reader.Seek({&stored, 1})) == ErrorReason::kNotLeader);
+}
+
 TEST_CASE("a replica finishes its full copy across a leader failover and record deletions",
           "[replication]") {
   Site site;
