@@ -18,6 +18,9 @@ from processes import Process, Processes, eventually
 # Each line of the diary file is one write(2), made after the call that it records has returned.
 WORKER = """
     import itertools
+    signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGUSR1})
+    print('waits')
+    signal.sigwait({signal.SIGUSR1})
     diary = os.open(directory + '.diary', os.O_WRONLY | os.O_APPEND | os.O_CREAT)
     note = lambda *words: os.write(diary, ' '.join(words).encode() + b'\\n')
     log = eventlog.open(directory)
@@ -61,14 +64,21 @@ def test_kills_lose_no_job_and_never_redeliver_an_accepted_one(
         log.topic("jobs", durability=durability)
         log.topic("results", durability=durability)
 
+    waiting: list[Process] = []
+
     def start() -> Process:
-        worker = processes.start(WORKER)
+        if not waiting:  # interpreters start several times faster while no worker is running
+            for _ in range(104):
+                waiting.append(processes.start(WORKER))
+                assert waiting[-1].line() == "waits"
+        worker = waiting.pop()
+        worker.send_signal(signal.SIGUSR1)
         assert worker.line() == "works"
         return worker
 
     workers = [start() for _ in range(4)]  # oldest first, which is usually the owner
     for _ in range(int(os.environ.get("EVENTLOG_KILLS", "100"))):
-        time.sleep(choices.uniform(0, 0.02))
+        time.sleep(choices.uniform(0, 0.06))
         victim = workers.pop(choices.choice([0, 0, 1, 2, 3]))
         victim.kill()
         assert victim.finish()[0] == -signal.SIGKILL
