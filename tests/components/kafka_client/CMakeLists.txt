@@ -33,7 +33,8 @@ set(blocks "README:1 consumer_groups:1 event_loop:1 event_loop:2 outbox:3 outbox
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/pages.inc)
 execute_process(
   COMMAND awk -v want=${blocks} -f ${CMAKE_CURRENT_SOURCE_DIR}/pages.awk ${pages}
-  OUTPUT_FILE ${generated} COMMAND_ERROR_IS_FATAL ANY)
+  OUTPUT_FILE ${generated}.new COMMAND_ERROR_IS_FATAL ANY)
+file(COPY_FILE ${generated}.new ${generated} ONLY_IF_DIFFERENT)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${pages} pages.awk)
 
 # The process that the crash test kills.
