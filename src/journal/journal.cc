@@ -162,18 +162,15 @@ void Journal::RunGroup(const JournalClients& members, bool sync) {
   if (files_.unsynced()) {
     const absl::Status synced = sync_times_.Measure([this] { return files_.Sync(); });
     if (!synced.ok()) return PoisonWith(synced);
-    if (proof_ != nullptr) return PublishShared(members);
+    if (proof_ != nullptr) {
+      return publication_.Run([&] {
+        NoteSynced(next_sequence_ - 1);
+        for (const auto& member : members) member->OnSynced();
+      });
+    }
     NoteSynced(next_sequence_ - 1);
   }
   for (const auto& member : members) member->OnSynced();
-}
-
-void Journal::PublishShared(const JournalClients& members) {
-  MutexLock lock(&publish_mutex_);
-  is_publishing_.store(true);
-  NoteSynced(next_sequence_ - 1);
-  for (const auto& member : members) member->OnSynced();
-  is_publishing_.store(false);
 }
 
 void Journal::PoisonOnIoError(const absl::Status& prepared) {

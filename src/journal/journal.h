@@ -33,6 +33,7 @@
 #include "eventlog/file_system.h"
 #include "format/journal_group.h"
 #include "journal/journal_files.h"
+#include "journal/publication.h"
 #include "journal/sync_proof.h"
 #include "journal/watermark_tracker.h"
 
@@ -131,11 +132,8 @@ class Journal {
   uint64_t written_upto() const { return next_sequence_ - 1; }
   // Returns the sequence number of the last group that is known to be durable.
   uint64_t synced_upto() const { return synced_upto_.load(std::memory_order_acquire); }
-  // Guests see a synced group just before the partitions of the owner do. Waits until the
-  // partitions have caught up, which involves no I/O.
-  void AwaitPublished() EVENTLOG_LOCKS(publish_mutex_) {
-    if (is_publishing_.load()) const MutexLock lock(&publish_mutex_);
-  }
+  // Waits until the partitions know of every synced group that a guest can see.
+  void AwaitPublished() { publication_.Await(); }
 
   // Latencies of the fsyncs that appends wait for: those of the journal, and the segment fsyncs of
   // bulk writes.
@@ -198,7 +196,6 @@ class Journal {
   // log is poisoned, wakes all waiting threads.
   void WakeNextLeader(Wakeups* wakeups) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void RunGroup(const JournalClients& members, bool sync) EVENTLOG_LOCKS(mutex_);
-  void PublishShared(const JournalClients& members) EVENTLOG_LOCKS(publish_mutex_);
   absl::Status WriteGroup(const JournalClients& members, bool sync) EVENTLOG_LOCKS(mutex_);
   absl::Status ReplicateGroup(const JournalClients& members, bool sync);
   absl::Status WriteReserved(const JournalClients& members, bool sync) EVENTLOG_LOCKS(mutex_);
@@ -228,8 +225,7 @@ class Journal {
   absl::Duration last_group_ = absl::ZeroDuration();
   std::atomic<uint64_t> synced_upto_{0};
   SyncTimes sync_times_;
-  Mutex publish_mutex_;  // acquired before the lock of a partition
-  std::atomic<bool> is_publishing_{false};
+  Publication publication_;  // used if the log is shared
 
   Mutex mutex_;
   bool leading_ ABSL_GUARDED_BY(mutex_) = false;
