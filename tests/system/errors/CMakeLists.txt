@@ -3,3 +3,4 @@ eventlog_test(errors
   observed_errors.cc backups.cc documented_errors.cc errors_test.cc faults.cc handles.cc
   handles_test.cc lifecycle.cc reading.cc requests.cc
   ../../checks/tidy/outline.cc ../../checks/tidy/source.cc)
+target_link_libraries(errors_tests PRIVATE eventlog_replication)

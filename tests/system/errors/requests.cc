@@ -1,6 +1,7 @@
 // Errors of invalid requests: names, options, records and groups.
 #include <limits>
 
+#include "components/replication/site.h"
 #include "core/multiprocess/processes.h"
 #include "eventlog/managed_topic.h"
 #include "support/catch.h"
@@ -187,6 +188,13 @@ void ExpectOfFailovers(ObservedErrors* errors) {
   errors->Expect("Consumer::CheckMembership", active, late.CheckMembership());
   errors->Expect("Consumer::Poll", active, late.Poll(absl::ZeroDuration(), &records));
   errors->Expect("Consumer::Rejoin", active, late.Rejoin());
+
+  Site site;
+  Must(site.a.replica->log().OpenTopic("t"));
+  Consumer reader = Must(site.a.replica->log().NewConsumer({.topics = {"t"}}));
+  site.network.Isolate("a");
+  const TopicPartitionOffset beyond = {"t", 0, 1};
+  errors->Expect("Consumer::Seek", ErrorReason::kNotLeader, reader.Seek({&beyond, 1}));
 }
 
 void ExpectOfGroups(ObservedErrors* errors) {
