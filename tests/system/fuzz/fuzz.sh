@@ -37,8 +37,26 @@ pack_target() {
   echo "$1: $(wc -l <"tests/system/fuzz/corpus/$1.txt") inputs beside the seeds"
 }
 
+# fuzz_in_parallel <libFuzzer's limit> <targets>: runs one target per core. The row of each target
+# that passes is kept in build-fuzz/passed, and such a target is not run again.
+fuzz_in_parallel() {
+  local limit=$1 target running=0 failed=0
+  shift
+  mkdir -p build-fuzz/passed
+  for target; do
+    local passed=build-fuzz/passed/$target$limit
+    [ ! -f "$passed" ] || { cat "$passed" && continue; }
+    [ "$running" -lt "$jobs" ] || { wait -n || failed=1; running=$((running - 1)); }
+    (fuzz_target "$target" "$limit" | tee "$passed.new" && mv "$passed.new" "$passed") &
+    running=$((running + 1))
+  done
+  for (( ; running > 0; --running)); do wait -n || failed=1; done
+  [ "$failed" = 0 ]
+}
+
 fuzz() {
-  local limit=-max_total_time number=60 target failed=0
+  local limit=-max_total_time number=60 target
+  if [ "${1:-}" = --resume ]; then shift; else rm -rf build-fuzz/passed; fi
   case "${1:-}" in
     --pack) limit='' && shift ;;
     --seconds | --runs)
@@ -65,8 +83,5 @@ fuzz() {
   fi
   [ "$limit" = -runs ] || number=$(((number + $# - 1) / $#))
   printf '%-20s %12s %12s %12s %9s  %s\n' target runs 'edges, 70 %' 'at the end' 'peak MiB' findings
-  for target in "$@"; do
-    fuzz_target "$target" "$limit=$number" || failed=1
-  done
-  [ "$failed" = 0 ]
+  fuzz_in_parallel "$limit=$number" "$@"
 }
