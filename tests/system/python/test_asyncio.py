@@ -10,6 +10,7 @@ import pytest
 
 import eventlog
 from eventlog import Log
+from eventlog._base.waiting import CLOSE_TIMEOUT
 from processes import LONG, Processes, raises
 
 
@@ -51,6 +52,21 @@ def test_unawaited_sends_are_written_or_their_errors_logged(directory: Path, cap
     with eventlog.open(directory) as log:
         assert len(list(log.read("t"))) == 1002
     assert "a send that is no longer awaited has failed" in caplog.text
+
+
+def test_close_waits_for_sends_that_the_log_delays(directory: Path, processes: Processes) -> None:
+    owner = processes.start_owner()
+    log = eventlog.open(directory)
+    topic = log.topic("t")
+
+    async def main() -> None:
+        owner.stop()
+        sends = [topic.send(str(number)) for number in range(5000)]
+        asyncio.get_running_loop().call_later(CLOSE_TIMEOUT + 0.5, owner.send_signal, signal.SIGCONT)
+        await asyncio.to_thread(log.close)
+        assert await asyncio.gather(*sends) == list(range(5000))
+
+    run(main)
 
 
 def test_async_loop_commits_and_ends_on_timeout_or_close(log: Log) -> None:

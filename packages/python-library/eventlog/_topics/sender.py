@@ -16,6 +16,9 @@ if TYPE_CHECKING:
 
 _Outcome: TypeAlias = "tuple[Future[int], int | Exception]"
 
+_MAX_BATCH = 2000  # records; their results arrive together
+_MAX_STALL = 30.0  # seconds that `flush` waits for the next acknowledgement
+
 
 class Sender:
     """Appends records in order. Records that arrive during a write share the next fsync."""
@@ -25,6 +28,7 @@ class Sender:
         self._pending: SimpleQueue[tuple[_core.Topic, _core.Draft, Future[int]] | None] = SimpleQueue()
         self._lock = threading.RLock()  # reentrant because a signal handler may close
         self._is_closed = False
+        self._acknowledged_batches = 0
         self._thread = threading.Thread(target=self._run, name="eventlog-sender", daemon=True)
         self._thread.start()
 
@@ -37,6 +41,13 @@ class Sender:
                 raise closed("log")
             self._pending.put((topic, draft, future))
         return future
+
+    def flush(self) -> None:
+        """Stops accepting records, and waits for the pending ones for as long as the log keeps acknowledging some."""
+        seen = None
+        while seen != self._acknowledged_batches:
+            seen = self._acknowledged_batches
+            self.close(_MAX_STALL)
 
     def close(self, timeout: float) -> None:
         """Stops accepting records, and waits for the pending ones."""
@@ -52,9 +63,10 @@ class Sender:
 
     def _send_next(self) -> bool:
         taken = [self._pending.get()]
-        taken += [self._pending.get() for _ in range(self._pending.qsize())]
+        taken += [self._pending.get() for _ in range(min(self._pending.qsize(), _MAX_BATCH - 1))]
         sends = [send for send in taken if send is not None]
         results = self._producer.send_all([(topic, draft) for topic, draft, _ in sends])
+        self._acknowledged_batches += any(isinstance(result, int) for result in results)
         by_loop: defaultdict[AbstractEventLoop, list[_Outcome]] = defaultdict(list)
         for (_, _, future), result in zip(sends, results, strict=True):
             by_loop[future.get_loop()].append((future, result))

@@ -85,7 +85,7 @@ class Session:
                 except Error as error:
                     logger.warning("the final commit failed, so a group will receive some records again: %s", error)
             if self._sender is not None:
-                self._sender.close(CLOSE_TIMEOUT)
+                self._sender.flush()
         finally:
             self._close_log()
 
