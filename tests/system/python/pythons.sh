@@ -12,7 +12,11 @@ install_requirements() {
 need_python() {
   need python3-venv python3-dev
   python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || return 1
-  [ -x build-python/bin/pip ] || python3 -m venv build-python || return 1
+  # Debian's build of the same version is profile-optimized, and faster than one from pyenv.
+  local python
+  python=/usr/bin/python$(python3 -c 'import sysconfig; print(sysconfig.get_config_var("LDVERSION"))')
+  [ -x "$python" ] && "$python" -c 'import ensurepip' 2>/dev/null || python=python3
+  [ -x build-python/bin/pip ] || "$python" -m venv build-python || return 1
   install_requirements build-python
 }
 
