@@ -1,6 +1,7 @@
 // Tests replicas whose disks are full, fail or contain forged data.
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "components/replication/machines.h"
 #include "eventlog/errors.h"
@@ -20,6 +21,37 @@ absl::StatusOr<RecordMetadata> AppendReplicated(Replica& replica, const std::str
 
 bool IsOfReplica(const FaultFileSystem::Call& call) {
   return call.path.find("log/replica") != std::string::npos;
+}
+
+TEST_CASE("a producer's backlog is replicated in small entries", "[replication]") {
+  Machines machines;
+  machines.max_write_bytes = 16 << 20;
+  FaultFileSystem disk(&machines.disks[0]);
+  Replica leader = machines.Open(&disk, "a");
+  REQUIRE(leader.AwaitLeadership(absl::Seconds(10)).ok());
+  const int partitions = GENERATE(1, 64);
+  const Topic topic = *leader.log().OpenTopic("t", {.partitions = partitions});
+  int64_t acknowledged = 0;
+  int64_t largest_step = 0;
+  const auto note_step = [&] {
+    int64_t total = 0;
+    for (int i = 0; i < partitions; ++i) total += topic.GetWatermarks(i)->high_watermark;
+    largest_step = std::max(largest_step, total - std::exchange(acknowledged, total));
+  };
+  disk.Intercept([&](const FaultFileSystem::Call& call) {
+    if (IsOfReplica(call) && call.name == "SyncData") note_step();
+    return absl::OkStatus();
+  });
+  Producer producer = *leader.log().NewProducer();
+  const std::string value(16 << 10, 'v');
+  for (int i = 0; i < 512; ++i) {
+    REQUIRE(producer.Send(topic, {.value = value, .partition = i % partitions}).ok());
+  }
+  REQUIRE(producer.Flush().ok());
+  disk.Heal();
+  note_step();
+  CHECK(acknowledged == 512);
+  CHECK(largest_step * std::ssize(value) < 3 << 20);
 }
 
 TEST_CASE("a follower that lags because its disk is full lets another follower become the leader",
