@@ -28,6 +28,7 @@ UNITS: dict[str, list[tuple[float, str]]] = {
     "MB/s": [(1, " MB/s")],
     "nanoseconds": [(1, " ns"), (1e3, " µs"), (1e6, " ms")],
     "microseconds": [(1, " µs"), (1e3, " ms")],
+    "microseconds of CPU time": [(1, " µs")],
     "milliseconds": [(1, " ms")],
     "seconds": [(1, " s")],
     "bytes": [(1, " bytes"), (1 << 20, " MiB")],

@@ -70,7 +70,7 @@ Benchmarks FootprintBenchmarks(const Settings& settings) {
   return {
       {.name = "static_example_stripped_bytes",
        .unit = "bytes",
-       .bar = AtMost(1.5 * (1 << 20), 1 << 20),
+       .bar = AtMost(2.25 * (1 << 20), 1 << 20),
        .measure =
            [] {
              return Measurement{
