@@ -82,6 +82,8 @@ void Partition::PublishWritten(const WrittenPartition& written) {
     if (end > ends_.log_end()) {
       ends_.SetLogEnd(end);
       Publish(end, &wakeups);
+    } else if (written.recovered_upto.has_value()) {
+      tail_.PublishUpTo(end);  // the tail was rebuilt below the high watermark
     }
     if (written.log_start_offset > log_start_offset()) ends_.SetLogStart(written.log_start_offset);
     DropSealed(written, &tail_);

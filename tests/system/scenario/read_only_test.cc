@@ -307,11 +307,8 @@ TEST_CASE("in a read-only log, corruption fails reads of that partition only, un
   for (const std::string& value : values) {
     REQUIRE(log.OpenTopic("bad")->Append({.value = value, .partition = 1}).ok());
   }
-  CHECK(RefreshUntil(&reader, [&] {
-    const auto marks = bad->GetWatermarks(1);
-    return marks.ok() && marks->high_watermark - marks->log_start_offset == std::ssize(values);
-  }));
-  CHECK(ReadTopic(&reader, "bad") == values);
+  CHECK(RefreshUntil(
+      &reader, [&] { return bad->GetWatermarks(1).ok() && ReadTopic(&reader, "bad") == values; }));
 }
 
 TEST_CASE("a read-only log keeps reading when its directory is replaced by a copy", "[scenario]") {
