@@ -37,5 +37,6 @@ if(EVENTLOG_INSTALL AND EVENTLOG_BUILD_TOOL AND NOT EVENTLOG_SANITIZE AND NOT EV
   add_test(NAME "docs: the tutorial works as printed"
     COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/tutorial.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}
             ${CMAKE_CURRENT_BINARY_DIR}/tutorial)
-  set_tests_properties("docs: the tutorial works as printed" PROPERTIES LABELS docs TIMEOUT 600)
+  set_tests_properties("docs: the tutorial works as printed" PROPERTIES
+    LABELS docs TIMEOUT 600 COST 1)
 endif()

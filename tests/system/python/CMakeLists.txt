@@ -38,7 +38,8 @@ foreach(python IN LISTS EVENTLOG_PYTHON)
     set_tests_properties("python ${version}: ${file}" PROPERTIES
       LABELS python TIMEOUT ${eventlog_test_seconds} ENVIRONMENT "${environment}")
   endforeach()
-  set_tests_properties("python ${version}: test_kills.py" PROPERTIES PROCESSORS 2)  # constant load
+  set_tests_properties("python ${version}: test_kills.py" PROPERTIES
+    PROCESSORS 2 COST 1)  # constant load
 endforeach()
 
 # Independent of the Python version, and of how the module was built.
