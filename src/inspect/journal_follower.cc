@@ -11,8 +11,10 @@
 namespace eventlog::inline v1::inspect {
 namespace {
 
-// Maximum size of the first read of a journal group, when the group's size is not known yet.
-constexpr std::size_t kMaxSpeculativeReadBytes = 64 << 10;
+// Each read of a pass is twice as large as the previous one, within these limits. The first covers
+// a small group, and both positions at which the next one can start.
+constexpr std::size_t kMinReadBytes = 2 * internal::kJournalBlockBytes + internal::kMaxHeaderBytes;
+constexpr std::size_t kMaxReadBytes = 256 << 10;
 
 }  // namespace
 
@@ -28,6 +30,7 @@ void JournalFollower::Start(const internal::Checkpoint& checkpoint) {
   number_ = checkpoint.journal_file;
   position_ = static_cast<int64_t>(checkpoint.journal_position);
   file_.reset();
+  window_ = {};
   used_.clear();
 }
 
@@ -38,15 +41,34 @@ absl::StatusOr<std::unique_ptr<File>> JournalFollower::OpenFile(uint64_t number)
   return opened;
 }
 
-// Returns the group at the location if it is complete and has the expected sequence number. Most
-// groups are about as large as the previous one, so a single read usually suffices.
+absl::StatusOr<std::string_view> JournalFollower::ReadAhead(int64_t position) {
+  const int64_t end = window_.position + static_cast<int64_t>(window_.requested_bytes);
+  if (position + static_cast<int64_t>(internal::kMaxHeaderBytes) > end) {
+    // Read from the end of the previous group, which covers both alignments of the next one.
+    const std::size_t requested_bytes =
+        std::clamp(2 * window_.requested_bytes, kMinReadBytes, kMaxReadBytes);
+    buffer_.resize(std::max(buffer_.size(), requested_bytes));
+    EVENTLOG_ASSIGN_OR_RETURN(const std::size_t bytes,
+                              file_->ReadAt(position_, {buffer_.data(), requested_bytes}));
+    window_ = {position_, requested_bytes, bytes};
+  }
+  const auto skipped = static_cast<std::size_t>(position - window_.position);
+  return std::string_view(buffer_.data(), window_.bytes).substr(std::min(skipped, window_.bytes));
+}
+
+absl::StatusOr<JournalFollower::Group> JournalFollower::GroupAt(
+    File* file, const GroupLocation& location) const {
+  std::array<char, internal::kMaxHeaderBytes> header;
+  EVENTLOG_ASSIGN_OR_RETURN(const std::size_t bytes,
+                            file->ReadAt(location.position, absl::MakeSpan(header)));
+  return GroupAt(file, location, {header.data(), bytes});
+}
+
+// Returns the group at the location if it is complete and has the expected sequence number. `read`
+// holds the bytes that were already read from there.
 absl::StatusOr<JournalFollower::Group> JournalFollower::GroupAt(File* file,
-                                                                const GroupLocation& location) {
-  const int64_t position = location.position;
-  scratch_.resize(std::clamp(scratch_.size(), internal::kMaxHeaderBytes, kMaxSpeculativeReadBytes));
-  EVENTLOG_ASSIGN_OR_RETURN(const std::size_t read_bytes,
-                            file->ReadAt(position, absl::MakeSpan(scratch_)));
-  const std::string_view read(scratch_.data(), read_bytes);
+                                                                const GroupLocation& location,
+                                                                std::string_view read) const {
   // Common case: the next group has not been written yet.
   if (read.size() < internal::kGroupHeaderBytes || !internal::ReadGroupClaim(read).has_magic) {
     return Group();
@@ -60,12 +82,11 @@ absl::StatusOr<JournalFollower::Group> JournalFollower::GroupAt(File* file,
   stored->bytes = read.substr(0, *group_bytes);
   if (stored->bytes.size() < *group_bytes) {
     stored->bytes.resize(*group_bytes);
-    EVENTLOG_RETURN_IF_ERROR(file->ReadAt(position, absl::MakeSpan(stored->bytes)));
+    EVENTLOG_RETURN_IF_ERROR(file->ReadAt(location.position, absl::MakeSpan(stored->bytes)));
   }
   auto group = internal::DecodeGroup(stored->bytes, generation_, log_id_);
   if (!group.ok() || group->sequence != location.sequence) return Group();
   stored->group = *std::move(group);
-  scratch_.resize(std::min(*group_bytes, kMaxSpeculativeReadBytes));
   return stored;
 }
 
@@ -76,7 +97,9 @@ absl::StatusOr<JournalFollower::Group> JournalFollower::NextInFile() {
   }
   for (const int64_t unit : std::array(units_)) {
     const int64_t position = internal::RoundUp(position_, unit);
-    EVENTLOG_ASSIGN_OR_RETURN(Group group, GroupAt(file_.get(), {number_, position, sequence_}));
+    EVENTLOG_ASSIGN_OR_RETURN(const std::string_view read, ReadAhead(position));
+    EVENTLOG_ASSIGN_OR_RETURN(Group group,
+                              GroupAt(file_.get(), {number_, position, sequence_}, read));
     if (group == nullptr) continue;
     position_ = position + std::ssize(group->bytes);
     // The alignment depends on whether the writer synced the previous group, which rarely changes.
@@ -108,11 +131,10 @@ absl::StatusOr<JournalFollower::Group> JournalFollower::NextInOtherFile() {
 }
 
 absl::StatusOr<JournalFollower::Group> JournalFollower::ReadNext() {
-  EVENTLOG_ASSIGN_OR_RETURN(Group group, NextInFile());
-  if (group == nullptr) {
-    EVENTLOG_ASSIGN_OR_RETURN(group, NextInOtherFile());
-  }
-  if (group == nullptr) return group;
+  absl::StatusOr<Group> group = NextInFile();
+  if (!group.ok() || *group == nullptr) window_ = {};
+  if (group.ok() && *group == nullptr) group = NextInOtherFile();
+  if (!group.ok() || *group == nullptr) return group;
   used_.insert(number_);
   ++sequence_;
   return group;

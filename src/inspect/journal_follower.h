@@ -7,6 +7,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -40,6 +41,10 @@ class JournalFollower {
   // Returns the next journal group, or null if it has not been written yet. If the writer makes a
   // checkpoint and reuses journal files, groups are missed. The caller must then call Start with
   // the new checkpoint. Unimplemented (kNewerFormat).
+  //
+  // Call it until it returns null or an error. Such a pass returns every group that was written
+  // before it began. It reads ahead, and ends at the first read that shows the end of the journal,
+  // so that it does not follow a continuous writer forever.
   absl::StatusOr<Group> ReadNext();
   uint64_t next_sequence() const { return sequence_; }
   // Reads a group that ReadNext has returned. Returns null if the writer has reused its file.
@@ -52,7 +57,11 @@ class JournalFollower {
  private:
   // Returns null if the file does not exist.
   absl::StatusOr<std::unique_ptr<File>> OpenFile(uint64_t number) const;
-  absl::StatusOr<Group> GroupAt(File* file, const GroupLocation& location);
+  // Returns the bytes of the current file from `position`: at least a header, unless the file ends.
+  absl::StatusOr<std::string_view> ReadAhead(int64_t position);
+  absl::StatusOr<Group> GroupAt(File* file, const GroupLocation& location) const;
+  absl::StatusOr<Group> GroupAt(File* file, const GroupLocation& location,
+                                std::string_view read) const;
   absl::StatusOr<Group> NextInFile();
   absl::StatusOr<Group> NextInOtherFile();
 
@@ -68,7 +77,14 @@ class JournalFollower {
   // The two alignments at which the next journal group can start, in the order in which they are
   // tried.
   std::array<int64_t, 2> units_;
-  std::string scratch_;  // read buffer, sized like the last group
+  // The part of the current file that this pass has last read into buffer_.
+  struct Window {
+    int64_t position = 0;
+    std::size_t requested_bytes = 0;
+    std::size_t bytes = 0;  // less than requested at the end of the file
+  };
+  Window window_;
+  std::string buffer_;
 };
 
 }  // namespace eventlog::inline v1::inspect

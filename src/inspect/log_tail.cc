@@ -247,6 +247,10 @@ void LogTail::PublishFrame(TailFrame published) {
   const internal::JournalFrame& frame = published.frame;
   auto& frames = journaled_[{frame.topic_id, frame.partition}];
   const auto end = frame.end_offset();
+  if (frames.empty() || frames.rbegin()->first <= frame.first_offset) {  // the usual case
+    frames.emplace_hint(frames.end(), end, std::move(published));
+    return;
+  }
   const auto holder = frames.lower_bound(end);
   if (holder != frames.end() && holder->second.frame.first_offset <= frame.first_offset) return;
   const auto last = frames.upper_bound(end);

@@ -1,6 +1,7 @@
 #include "inspect/journal_follower.h"
 
 #include <random>
+#include <utility>
 
 #include "eventlog/log.h"
 #include "eventlog/testing/fault_file_system.h"
@@ -67,15 +68,30 @@ TEST_CASE("JournalFollower reads journal files that are reused after a checkpoin
   }
 }
 
-TEST_CASE("JournalFollower needs one read for a group as large as the previous one", "[inspect]") {
+TEST_CASE("JournalFollower reads several groups at once", "[inspect]") {
   Fixture fixture;
-  for (int i = 0; i < 10; ++i) REQUIRE(fixture.topic.Append({.value = "a"}).ok());
-  CHECK(fixture.ReadNew().size() == 10);
-  const int64_t before = fixture.files.Count("ReadAt");
-  for (int i = 0; i < 20; ++i) REQUIRE(fixture.topic.Append({.value = "a"}).ok());
-  CHECK(fixture.ReadNew().size() == 20);
-  // Two more reads establish that this file has no further group.
-  CHECK(fixture.files.Count("ReadAt") - before == 22);
+  REQUIRE(fixture.topic.Append({.value = "a"}).ok());
+  CHECK(fixture.ReadNew().size() == 1);
+  for (const auto& [groups, reads] : {std::pair(0, 1), std::pair(1, 1), std::pair(20, 4)}) {
+    fixture.files.ResetCounts();
+    for (int i = 0; i < groups; ++i) REQUIRE(fixture.topic.Append({.value = "a"}).ok());
+    CHECK(std::ssize(fixture.ReadNew()) == groups);
+    CHECK(fixture.files.Count("ReadAt") == reads);
+  }
+}
+
+TEST_CASE("JournalFollower does not follow a continuous writer forever", "[inspect]") {
+  Fixture fixture;
+  int appends = 0;
+  fixture.files.Intercept([&](const FaultFileSystem::Call& call) {
+    if (call.name != "ReadAt" || appends == 1000) return absl::OkStatus();
+    appends += 2;
+    absl::Status status = fixture.topic.Append({.value = "a"}).status();
+    status.Update(fixture.topic.Append({.value = "a"}).status());
+    return status;
+  });
+  CHECK_FALSE(fixture.ReadNew().empty());
+  CHECK(appends < 20);
 }
 
 }  // namespace
