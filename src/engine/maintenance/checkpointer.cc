@@ -100,7 +100,7 @@ absl::StatusOr<Journal::Mark> Checkpointer::MarkAndSeal(
 // 6. Free the journal files before the marked position.
 absl::Status Checkpointer::MakeLocked(Purpose purpose, absl::Span<const LogStart> log_starts) {
   EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
-  const WriteThrottle::Checkpointing checkpointing(&throttle_);
+  WriteThrottle::Checkpointing checkpointing(&throttle_);
   const absl::Duration begun = Now();
   const int64_t max_carried_bytes =
       purpose == Purpose::kFreeJournal ? journal()->max_carried_bytes() : 0;
@@ -132,6 +132,7 @@ absl::Status Checkpointer::MakeLocked(Purpose purpose, absl::Span<const LogStart
   EVENTLOG_RETURN_IF_ERROR(journal()->NoteWatermarks());  // R22
   EVENTLOG_RETURN_IF_ERROR(Replace(checkpoint));
   journal()->FreeBelow(mark);
+  checkpointing.NoteFreed();
   target_.NoteCheckpoint(begun, Now());
   bool may_compact = false;
   for (std::size_t i = 0; i < partitions.size(); ++i) {

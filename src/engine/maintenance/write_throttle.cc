@@ -27,12 +27,14 @@ WriteThrottle::Checkpointing::Checkpointing(WriteThrottle* throttle)
 WriteThrottle::Checkpointing::~Checkpointing() {
   MutexLock lock(&throttle_->mutex_);
   throttle_->is_checkpointing_ = false;
+  throttle_->has_checkpoint_failed_ = !has_freed_;
   throttle_->last_checkpoint_ns_ = MonotonicNs() - begun_ns_;
   throttle_->EndPeriod();
 }
 
 void WriteThrottle::Reset() {
   MutexLock lock(&mutex_);
+  has_checkpoint_failed_ = false;
   EndPeriod();
 }
 
@@ -42,9 +44,9 @@ void WriteThrottle::EndPeriod() {
   period_ended_.NotifyAll();
 }
 
-// The records that producers have already queued do not count as used: they can be as large as the
-// whole space, and all writers would wait for them. They may take the journal past its limit by a
-// quarter.
+// The records that producers have already queued reduce the space, but delay no writer. They can be
+// larger than the whole journal, so a quarter of its size is always left to spread. That does not
+// apply after a failed checkpoint, because the journal would grow with each further failure.
 WriteThrottle::Period WriteThrottle::NewPeriod() const {
   const Journal& journal = *storage_->journal();
   int64_t queued_bytes = 0;
@@ -54,8 +56,9 @@ WriteThrottle::Period WriteThrottle::NewPeriod() const {
     if (partition->UnsealedAge().has_value()) ++unsealed_partitions;
   }
   const int64_t limit_bytes = journal.max_bytes() + journal.max_bytes() / 4;
-  const int64_t room_bytes = std::clamp<int64_t>(
-      limit_bytes - journal.files().live_bytes() - queued_bytes, 0, journal.max_bytes() / 2);
+  const int64_t room_bytes =
+      std::clamp(limit_bytes - journal.files().live_bytes() - queued_bytes,
+                 has_checkpoint_failed_ ? 0 : journal.max_bytes() / 4, journal.max_bytes() / 2);
   const int64_t expected_ns = std::max(last_checkpoint_ns_, unsealed_partitions * kPartitionNs);
   const int64_t now_ns = MonotonicNs();
   return {.rate = WriteRate(room_bytes, expected_ns),

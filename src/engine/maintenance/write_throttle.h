@@ -25,9 +25,13 @@ class WriteThrottle {
     Checkpointing(const Checkpointing&) = delete;
     Checkpointing& operator=(const Checkpointing&) = delete;
 
+    // Call it once the checkpoint has freed the journal. Otherwise it counts as failed.
+    void NoteFreed() { has_freed_ = true; }
+
    private:
     WriteThrottle* const throttle_;
     const int64_t begun_ns_;
+    bool has_freed_ = false;
   };
 
   // `storage` and `topics` must outlive it.
@@ -60,7 +64,8 @@ class WriteThrottle {
   std::optional<Period> period_ ABSL_GUARDED_BY(mutex_);
   uint64_t ended_periods_ ABSL_GUARDED_BY(mutex_) = 0;
   bool is_checkpointing_ ABSL_GUARDED_BY(mutex_) = false;
-  int64_t last_checkpoint_ns_ ABSL_GUARDED_BY(mutex_) = 0;  // its duration
+  bool has_checkpoint_failed_ ABSL_GUARDED_BY(mutex_) = false;  // the last one
+  int64_t last_checkpoint_ns_ ABSL_GUARDED_BY(mutex_) = 0;      // its duration
 };
 
 }  // namespace eventlog::inline v1::internal

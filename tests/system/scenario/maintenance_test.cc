@@ -101,6 +101,56 @@ TEST_CASE("a producer that outruns a checkpoint does not stop other writers", "[
   CHECK(sending.get().ok());
 }
 
+// Returns the options of a log whose journal is smaller than a producer's buffer.
+LogOptions WithSmallJournal(FileSystem* files) {
+  return {.directory = "log",
+          .max_write_bytes = 512 << 10,
+          .max_record_bytes = 256 << 10,
+          .file_system = files,
+          .tuning = {.journal_bytes = 1 << 20}};
+}
+
+TEST_CASE("queued records that overfill the journal do not stop other writers",
+          "[scenario][once]") {
+  constexpr int32_t kPartitions = 400;
+  HeldCalls disk;
+  Log log = OpenLog(WithSmallJournal(disk.files()));
+  const Topic wide = *log.OpenTopic("wide", {.partitions = kPartitions, .linger = absl::Hours(1)});
+  const Topic orders = *log.OpenTopic("orders");
+  Producer producer = *log.NewProducer();
+  for (int32_t i = 0; i < kPartitions; ++i) {
+    REQUIRE(producer.Send(wide, {.value = kLarge, .partition = i}).ok());
+  }
+  disk.Hold("SyncData", ".log");
+  REQUIRE(producer.Flush().ok());
+  auto appending = std::async(std::launch::async, [&] {
+    absl::Status status = orders.Append({.value = "v"}).status();
+    disk.AwaitCall();
+    for (int i = 0; i < 5; ++i) status.Update(orders.Append({.value = "v"}).status());
+    return status;
+  });
+  CHECK(appending.wait_for(std::chrono::minutes(1)) == std::future_status::ready);
+  disk.Release();
+  CHECK(appending.get().ok());
+}
+
+TEST_CASE("the journal stops growing while checkpoints fail", "[scenario][once]") {
+  MemoryFileSystem memory;
+  FaultFileSystem files(&memory);
+  Log log = OpenLog(WithSmallJournal(&files));
+  const Topic orders = *log.OpenTopic("orders");
+  files.Intercept([](const FaultFileSystem::Call& call) {
+    const bool fails = call.name == "WriteAt" && absl::StrContains(call.path, "checkpoint");
+    return fails ? FaultFileSystem::ErrorOf(FaultFileSystem::Fault::kDiskFull, call)
+                 : absl::OkStatus();
+  });
+  int appended = 0;
+  for (int i = 0; i < 1000; ++i) appended += orders.Append({.value = kLarge}).ok() ? 1 : 0;
+  CHECK(appended * std::ssize(kLarge) < (1 << 20) * 5 / 4);
+  files.Heal();
+  CHECK(orders.Append({.value = kLarge}).ok());
+}
+
 TEST_CASE("old batches of many partitions are sealed with few fsyncs", "[scenario][once]") {
   constexpr int32_t kPartitions = 200;
   MemoryFileSystem memory;
