@@ -145,9 +145,17 @@ TEST_CASE("eventlog console pages and searches through all segments of a log", "
   CHECK(answer["older"] == 0);
   answer = Post(console.address(), "records?time_ms=1000500&limit=1");
   CHECK(answer["records"][0]["timestamp_ms"] == 1'001'000);
-  answer = Post(console.address(), "records?older&contains=777.");
-  CHECK(answer["records"].size() == 3);
-  CHECK(answer["searched"] == kRecords);
+  std::size_t found = 0;
+  int searched = 0;
+  seen.clear();
+  do {  // a search returns its cursor after a second
+    answer = Post(console.address(), "records?older&contains=777.", seen);
+    found += answer["records"].size();
+    searched += answer["searched"].get<int>();
+    seen = answer["seen"];
+  } while (answer["older"] != 0);
+  CHECK(found == 3);
+  CHECK(searched == kRecords);
 }
 
 TEST_CASE("eventlog console tolerates concurrent appends, deletions and checkpoints", "[kafka]") {

@@ -21,6 +21,8 @@ constexpr std::size_t kShownBytes = 2048;
 constexpr std::size_t kShownBefore = 200;  // bytes of context before a search match
 // Number of offsets in the first read of a search. It is small because records can be large.
 constexpr int64_t kFirstChunk = 64;
+// A page merges this many partitions even after its deadline, so that it is in timestamp order.
+constexpr std::size_t kMinMergedPartitions = 16;
 constexpr absl::Duration kQuick = absl::Milliseconds(25);
 
 absl::Duration MonotonicNow() { return Clock::System()->Monotonic(); }
@@ -222,8 +224,9 @@ std::vector<RecordSearch::Range*> RecordSearch::Unfinished() {
 }
 
 absl::Status RecordSearch::Run(absl::Duration most) {
-  const absl::Duration deadline = MonotonicNow() + most;
   EVENTLOG_RETURN_IF_ERROR(Refresh());
+  // Reading the log's new state does not count, so that every request makes progress.
+  const absl::Duration deadline = MonotonicNow() + most;
   const absl::Status done = query_.is_filtered() ? Search(deadline) : Browse(deadline);
   // Ignore a concurrently deleted topic. The next request will no longer list it.
   if (!done.ok() && ReasonOf(done) != ErrorReason::kUnknownTopic) return done;
@@ -248,7 +251,7 @@ absl::Status RecordSearch::Browse(absl::Duration deadline) {
     return found;
   };
   for (Range* const range : ranges) {
-    if (MonotonicNow() >= deadline) break;
+    if (parts.size() >= kMinMergedPartitions && MonotonicNow() >= deadline) break;
     parts.emplace_back(this, range, size);
     EVENTLOG_RETURN_IF_ERROR(find(&parts.back()));
   }
