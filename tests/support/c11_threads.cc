@@ -25,7 +25,9 @@ void* Run(void* start) {
 
 }  // namespace
 
-// In glibc, the C11 types have the same layout as these POSIX types.
+// In glibc, the C11 types have the same layout as these POSIX types. The functions must be exported
+// for librdkafka, even from targets that hide their symbols.
+#pragma GCC visibility push(default)
 extern "C" {
 
 int thrd_create(pthread_t* thread, int (*run)(void*), void* argument) {
@@ -67,3 +69,4 @@ void call_once(pthread_once_t* once, void (*run)()) { pthread_once(once, run); }
 const char* __tsan_default_suppressions() { return "race:librdkafka.so\n"; }
 
 }  // extern "C"
+#pragma GCC visibility pop

@@ -392,7 +392,9 @@ TEST_CASE("recovery finds open transactions, also with kSkipDamaged", "[kafka][n
   const test::TempDir directory;
   const test::TempDir killed;  // the files as a killed process leaves them
   const RecoveryMode mode = GENERATE(RecoveryMode::kRefuse, RecoveryMode::kSkipDamaged);
-  Log log = *Log::Open({.directory = directory.path()});
+  // No checkpoint may change the files while they are copied.
+  Log log = *Log::Open(
+      {.directory = directory.path(), .tuning = {.checkpoint_interval = absl::Hours(1)}});
   REQUIRE(log.CreateTopic("t").ok());
   KafkaServer server = *KafkaServer::Start(log);
   Producer producer(server.address(), "p");
