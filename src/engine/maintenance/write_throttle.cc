@@ -56,9 +56,11 @@ WriteThrottle::Period WriteThrottle::NewPeriod() const {
     if (partition->UnsealedAge().has_value()) ++unsealed_partitions;
   }
   const int64_t limit_bytes = journal.max_bytes() + journal.max_bytes() / 4;
+  // The records that the checkpoint writes to the journal again use this space too.
+  const int64_t least_bytes = journal.max_bytes() / 4 + journal.max_carried_bytes();
   const int64_t room_bytes =
       std::clamp(limit_bytes - journal.files().live_bytes() - queued_bytes,
-                 has_checkpoint_failed_ ? 0 : journal.max_bytes() / 4, journal.max_bytes() / 2);
+                 has_checkpoint_failed_ ? 0 : least_bytes, journal.max_bytes() / 2);
   const int64_t expected_ns = std::max(last_checkpoint_ns_, unsealed_partitions * kPartitionNs);
   const int64_t now_ns = MonotonicNs();
   return {.rate = WriteRate(room_bytes, expected_ns),
