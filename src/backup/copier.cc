@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "backup/backup_metadata.h"
+#include "backup/source.h"
 #include "base/error.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
@@ -74,11 +75,6 @@ absl::Status LogCopier::CopyPartition(const LogCut& cut, const PartitionKey& key
   return absl::OkStatus();
 }
 
-bool LogCopier::WasDeleted(int32_t topic_id) const {
-  const auto now = ReadMetadataFiles(file_system_, source_.log_directory);
-  return now.ok() && FindCatalogTopic(now->catalog, topic_id) == nullptr;
-}
-
 // Returns the order in which to copy the partitions. The later a partition is copied, the more
 // likely it is that the log has deleted one of its files. Partitions where that has already
 // happened are therefore copied first. The newest topics are next, because they are often
@@ -103,7 +99,7 @@ absl::Status LogCopier::CopyPartitions(const LogCut& cut, CatalogFile* catalog) 
     if (deleted.contains(key.first)) continue;
     const absl::Status copied = CopyPartition(cut, key);
     if (copied.ok()) continue;
-    if (WasDeleted(key.first)) {
+    if (IsTopicDeleted(source_, key.first)) {
       deleted.insert(key.first);
       if (key.first >= source_.first_new_topic_id) continue;
       outdated.Update(absl::UnavailableError("the log deletes topics faster than they are copied"));

@@ -49,7 +49,6 @@ class LogCopier {
   absl::Status CopyPartition(const LogCut& cut, const PartitionKey& key);
   absl::Status CopySegments(const LogCut& cut, const PartitionKey& key,
                             const std::vector<SegmentExtent>& segments);
-  bool WasDeleted(int32_t topic_id) const;
   absl::Status RemoveOtherPartitions(const CatalogFile& catalog);
 
   const CutSource& source_;

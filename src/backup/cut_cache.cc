@@ -9,7 +9,7 @@
 namespace eventlog::inline v1::internal {
 
 void CutCache::NoteOpening(const Checkpoint& checkpoint) {
-  const Opening opening = {checkpoint.log_id, checkpoint.generation, checkpoint.leader_epoch};
+  const LogOpening opening = LogOpening::Of(checkpoint);
   if (std::exchange(opening_, opening) == opening) return;
   scanned_.clear();
   first_sequence_.reset();

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "backup/log_opening.h"
 #include "eventlog/file_system.h"
 #include "format/checkpoint.h"
 #include "inspect/journal_follower.h"
@@ -28,17 +29,11 @@ class CutCache {
   std::map<PartitionKey, PartitionCheckpoint>& ScannedUnder(const Checkpoint& checkpoint);
 
  private:
-  struct Opening {
-    Uuid log_id;
-    uint64_t generation = 0;
-    int32_t leader_epoch = 0;
-    friend bool operator==(const Opening&, const Opening&) = default;
-  };
   void NoteOpening(const Checkpoint& checkpoint);
 
   FileSystem* const file_system_;
   const std::string directory_;
-  Opening opening_;
+  LogOpening opening_;
   std::map<PartitionKey, PartitionCheckpoint> scanned_;
   bool is_journal_verified_ = false;
   inspect::JournalFollower follower_;

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/source.h"
 #include "base/checksum.h"
 #include "base/error.h"
 #include "continuous_backup/chunks.h"
@@ -30,6 +31,15 @@ absl::StatusOr<bool> HasPiece(File* file, const SegmentPiece& piece) {
   return HashOfHeader({header.data(), header.size()}, piece.header_position) == piece.header_hash;
 }
 
+// Returns null if the log has deleted the segment, but NotFound if it has deleted the whole topic.
+absl::StatusOr<std::unique_ptr<File>> OpenSegment(const CutSource& source, const SegmentId& id,
+                                                  const std::string& path) {
+  auto file = source.file_system->OpenFile(path, FileSystem::Open::kReadOnly);
+  if (absl::IsNotFound(file.status()) && !IsTopicDeleted(source, id.partition.first))
+    return nullptr;
+  return file;
+}
+
 }  // namespace
 
 absl::StatusOr<BaseUpload> BaseUpload::Plan(const CutSource& source, LogCut* cut,
@@ -43,9 +53,10 @@ absl::StatusOr<BaseUpload> BaseUpload::Plan(const CutSource& source, LogCut* cut
     EVENTLOG_RETURN_IF_ERROR(upload.AddPartition(source, cut, each->first, &segments));
   }
   std::reverse(entries.begin(), entries.end());
-  EVENTLOG_RETURN_IF_ERROR(upload.ForgetOutdatedPieces(&segments));
+  EVENTLOG_RETURN_IF_ERROR(
+      upload.ForgetOutdatedPieces(source, cut->metadata.checkpoint, &segments));
   for (const Gap& segment : segments) upload.AddGaps(segment);
-  EVENTLOG_RETURN_IF_ERROR(upload.OrderGaps());
+  EVENTLOG_RETURN_IF_ERROR(upload.OrderGaps(source));
   return upload;
 }
 
@@ -66,7 +77,8 @@ absl::Status BaseUpload::AddPartition(const CutSource& source, LogCut* cut, cons
                          .offset = segment.name.base_offset,
                          .end_position = segment.bytes,
                          .end_offset = segment.end_offset,
-                         .is_short_lived = is_short_lived});
+                         .is_short_lived = is_short_lived,
+                         .is_managed = IsManaged(topic.configs)});
   }
   const PartitionCheckpoint& entry = changes_.checkpoint->partitions.emplace_back(
       EntryOfCopy(key, partition.checkpoint, contents));
@@ -81,23 +93,28 @@ absl::Status BaseUpload::AddPartition(const CutSource& source, LogCut* cut, cons
 }
 
 // A chunk is reused only as a whole. Otherwise it would keep deleted records in the store.
-absl::Status BaseUpload::ForgetOutdatedPieces(std::vector<Gap>* segments) {
+absl::Status BaseUpload::ForgetOutdatedPieces(const CutSource& source, const Checkpoint& checkpoint,
+                                              std::vector<Gap>* segments) {
+  const bool were_compared = inventory_->compared_with() == LogOpening::Of(checkpoint);
   SegmentPieces current;
   std::map<ChunkRef, int64_t> used_bytes;
   for (Gap& segment : *segments) {
-    EVENTLOG_ASSIGN_OR_RETURN(const auto file,
-                              file_system_->OpenFile(segment.path, FileSystem::Open::kReadOnly));
-    if (segment.end_position == SegmentExtent::kWholeFile) {
+    EVENTLOG_ASSIGN_OR_RETURN(const auto file, OpenSegment(source, segment.id, segment.path));
+    const bool is_deleted = file == nullptr;
+    if (!is_deleted && segment.end_position == SegmentExtent::kWholeFile) {
       EVENTLOG_ASSIGN_OR_RETURN(segment.end_position, file->Size());
     }
+    // The stored pieces replace a deleted file, unless the cut may include their erasure.
+    if (is_deleted && (!were_compared || segment.is_managed)) continue;
     const auto stored = inventory_->pieces().find(segment.id);
     if (stored == inventory_->pieces().end()) continue;
     for (const auto& [position, piece] : stored->second) {
-      const bool has_grown = piece.bytes < kSmallPieceBytes &&
+      const bool has_grown = !is_deleted && piece.bytes < kSmallPieceBytes &&
                              piece.end_offset < segment.end_offset &&
                              position == stored->second.rbegin()->first;
       if (has_grown || piece.end_offset > segment.end_offset) continue;
-      EVENTLOG_ASSIGN_OR_RETURN(const bool is_same, HasPiece(file.get(), piece));
+      EVENTLOG_ASSIGN_OR_RETURN(const bool is_same,
+                                is_deleted ? true : HasPiece(file.get(), piece));
       if (!is_same) continue;
       current[segment.id][position] = piece;
       used_bytes[piece.chunk] += piece.bytes;
@@ -108,6 +125,7 @@ absl::Status BaseUpload::ForgetOutdatedPieces(std::vector<Gap>* segments) {
     if (bytes < chunk.bytes) partly_used.insert(chunk);
   }
   inventory_->pieces() = std::move(current);
+  inventory_->compared_with() = LogOpening::Of(checkpoint);
   inventory_->Forget(partly_used);
   return absl::OkStatus();
 }
@@ -127,12 +145,11 @@ void BaseUpload::AddGaps(const Gap& segment) {
 }
 
 // Short-lived segments come first, and among them those of the newest topics.
-absl::Status BaseUpload::OrderGaps() {
+absl::Status BaseUpload::OrderGaps(const CutSource& source) {
   std::stable_partition(gaps_.begin(), gaps_.end(),
                         [](const Gap& gap) { return gap.is_short_lived; });
   for (std::size_t i = 0; i < std::min(gaps_.size(), kMaxOpenSegments); ++i) {
-    EVENTLOG_ASSIGN_OR_RETURN(gaps_[i].file,
-                              file_system_->OpenFile(gaps_[i].path, FileSystem::Open::kReadOnly));
+    EVENTLOG_ASSIGN_OR_RETURN(gaps_[i].file, OpenSegment(source, gaps_[i].id, gaps_[i].path));
   }
   std::stable_partition(gaps_.begin(), gaps_.end(), [](const Gap& gap) {
     return gap.end_position - gap.position < kSmallPieceBytes;
@@ -198,17 +215,26 @@ absl::Status BaseUpload::StageChunk() {
   };
   std::string chunk;
   std::vector<std::pair<Gap, SegmentPiece>> read;  // each gap is advanced past its piece
+  std::ptrdiff_t visited = 0;
   for (const Gap& gap : gaps_) {
     // One outdated piece invalidates its chunk, so short-lived pieces do not share one with others.
     const bool fits = is_small(gap) && std::ssize(chunk) < kChunkBytes &&
                       gap.is_short_lived == gaps_.front().is_short_lived;
-    if (!read.empty() && !fits) break;
+    if (visited > 0 && !fits) break;
     Gap rest = gap;
-    EVENTLOG_ASSIGN_OR_RETURN(const SegmentPiece piece, ReadPiece(&rest, &chunk));
-    read.emplace_back(std::move(rest), piece);
+    const absl::StatusOr<SegmentPiece> piece = ReadPiece(&rest, &chunk);
+    if (absl::IsNotFound(piece.status())) {
+      deleted_.Update(
+          MakeError(ErrorReason::kDurableDataMissing, std::string(piece.status().message())));
+    } else {
+      EVENTLOG_RETURN_IF_ERROR(piece);
+      read.emplace_back(std::move(rest), *piece);
+    }
+    ++visited;
     if (!is_small(gap)) break;
   }
-  gaps_.erase(gaps_.begin(), gaps_.begin() + std::ssize(read));
+  gaps_.erase(gaps_.begin(), gaps_.begin() + visited);
+  if (read.empty()) return absl::OkStatus();
   for (auto& [rest, piece] : read) {
     staged_pieces_.push_back({staged_.size(), rest.id, rest.position - piece.bytes, piece});
     if (rest.position != rest.end_position) gaps_.push_front(std::move(rest));
@@ -230,16 +256,16 @@ absl::Status BaseUpload::UploadManifest() {
   return absl::OkStatus();
 }
 
-absl::StatusOr<BaseUpload::Outcome> BaseUpload::Advance() {
+absl::Status BaseUpload::Advance() {
   if (gaps_.empty() && staged_.empty()) {
-    if (!manifest_.has_value()) EVENTLOG_RETURN_IF_ERROR(UploadManifest());
-    return Outcome::kFinished;
+    EVENTLOG_RETURN_IF_ERROR(deleted_);
+    return manifest_.has_value() ? absl::OkStatus() : UploadManifest();
   }
   absl::Status read;
   while (read.ok() && !gaps_.empty() && staged_.size() < kChunksPerUpload) {
     read = StageChunk();
   }
-  // Even an outdated base uploads what it has read, so that the next one has less to do.
+  // Even a failed base uploads what it has read, so that the next one has less to do.
   EVENTLOG_RETURN_IF_ERROR(inventory_->Upload(&staged_));
   for (StagedPiece& staged : staged_pieces_) {
     staged.piece.chunk = staged_[staged.chunk].ref;
@@ -247,9 +273,7 @@ absl::StatusOr<BaseUpload::Outcome> BaseUpload::Advance() {
   }
   staged_.clear();
   staged_pieces_.clear();
-  if (absl::IsNotFound(read)) return Outcome::kOutdated;
-  EVENTLOG_RETURN_IF_ERROR(read);
-  return Outcome::kUnfinished;
+  return read;
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -20,22 +20,17 @@ namespace eventlog::inline v1::internal {
 // Not thread-safe. Only one object at a time may use an inventory.
 class BaseUpload {
  public:
-  enum class Outcome {
-    kUnfinished,
-    kFinished,
-    kOutdated,  // the log has deleted a segment; begin again with a newer cut
-  };
-
   // Decides what to upload, and reads the records that are in no segment. The cut must list the
   // segments. Sets its end offsets to those that the base reaches. `after_point` is the store's
   // newest point. Fails like FindCut.
   static absl::StatusOr<BaseUpload> Plan(const CutSource& source, LogCut* cut,
                                          ChunkInventory* inventory, int64_t after_point);
 
-  // Verifies and uploads the next chunks. After an error
-  // of the store, it can be called again. DataLoss: a segment of the log is corrupt, or the store
-  // has lost a chunk; begin again.
-  absl::StatusOr<Outcome> Advance();
+  // Verifies and uploads the next chunks. After an error of the store, it can be called again.
+  // DataLoss: a segment of the log is corrupt or deleted, or the store has lost a chunk; begin
+  // again with a newer cut. A deleted segment is reported only after all others are uploaded. The
+  // next base then needs none of those files, so the log may delete them too.
+  absl::Status Advance();
 
   // These are set once the base is finished.
   const std::optional<ChunkRef>& manifest() const { return manifest_; }
@@ -52,6 +47,7 @@ class BaseUpload {
     int64_t end_position = 0;
     std::optional<int64_t> end_offset;  // set if the gap reaches the end of the segment
     bool is_short_lived = false;  // the log is likely to extend, rewrite or delete the segment
+    bool is_managed = false;      // the segment is rewritten only to erase events
     std::shared_ptr<File> file;   // if it is kept open, so that its deletion does no harm
   };
 
@@ -66,12 +62,13 @@ class BaseUpload {
       : file_system_(file_system), inventory_(inventory), after_point_(after_point) {}
   absl::Status AddPartition(const CutSource& source, LogCut* cut, const PartitionKey& key,
                             std::vector<Gap>* segments);
-  absl::Status ForgetOutdatedPieces(std::vector<Gap>* segments);
+  absl::Status ForgetOutdatedPieces(const CutSource& source, const Checkpoint& checkpoint,
+                                    std::vector<Gap>* segments);
   void AddGaps(const Gap& segment);
-  absl::Status OrderGaps();
+  absl::Status OrderGaps(const CutSource& source);
   // Appends bytes of the gap to the chunk, and advances the gap past them.
   absl::StatusOr<SegmentPiece> ReadPiece(Gap* gap, std::string* chunk) const;
-  // Reads the next chunk into staged_. NotFound: the log has deleted a segment.
+  // Reads the next chunk into staged_.
   absl::Status StageChunk();
   absl::Status UploadManifest();
 
@@ -80,6 +77,7 @@ class BaseUpload {
   int64_t after_point_;
   LogChanges changes_;
   std::deque<Gap> gaps_;
+  absl::Status deleted_;          // the error for the first gap whose segment was deleted
   std::vector<NewChunk> staged_;  // read, but not uploaded yet
   std::vector<StagedPiece> staged_pieces_;
   std::optional<ChunkRef> manifest_;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "backup/source.h"
 #include "base/error.h"
 
 namespace eventlog::inline v1::internal {
@@ -32,23 +33,25 @@ absl::Status BaseUploader::Plan(const CutSource& source, LogCut* cut, int64_t af
   FairMutexLock lock(&mutex_);
   upload_.reset();
   uploader_ = uploader;
-  absl::StatusOr<BaseUpload> planned = BaseUpload::Plan(source, cut, &inventory_, after_point);
-  if (planned.ok()) upload_ = *std::move(planned);
+  absl::Status planned = ReadOmittingDeletedTopics(source, cut, [&]() -> absl::Status {
+    EVENTLOG_ASSIGN_OR_RETURN(upload_, BaseUpload::Plan(source, cut, &inventory_, after_point));
+    return absl::OkStatus();
+  });
   Publish();
-  return planned.status();  // NOLINT(bugprone-use-after-move): only the value was moved
+  return planned;
 }
 
 absl::StatusOr<bool> BaseUploader::Advance(Uploader uploader) {
   FairMutexLock lock(&mutex_);
   if (!upload_.has_value() || uploader != uploader_ || upload_->manifest().has_value())
     return false;
-  const absl::StatusOr<BaseUpload::Outcome> outcome = upload_->Advance();
-  const bool is_loss = absl::IsDataLoss(outcome.status());
-  if (is_loss || (outcome.ok() && *outcome == BaseUpload::Outcome::kOutdated)) upload_.reset();
+  const absl::Status advanced = upload_->Advance();
+  const bool is_loss = absl::IsDataLoss(advanced);
+  if (is_loss) upload_.reset();
   Publish();
-  // The listing of the segments may have raced with a compaction, so the error must repeat.
-  if (is_loss && std::exchange(last_loss_, outcome.status()) != outcome.status()) return true;
-  EVENTLOG_RETURN_IF_ERROR(outcome);
+  // The upload may have raced with retention or compaction, so the error must repeat.
+  if (is_loss && std::exchange(last_loss_, advanced) != advanced) return true;
+  EVENTLOG_RETURN_IF_ERROR(advanced);
   return true;
 }
 

@@ -30,7 +30,7 @@ class BaseUploader {
   // `newest`. With `verify`, downloads them, and returns the number of corrupt chunks.
   absl::StatusOr<int64_t> Load(const BaseRef& newest, SegmentPieces pieces,
                                const std::set<ChunkRef>& lost, bool verify) EVENTLOG_LOCKS(mutex_);
-  // Replaces the current base. See BaseUpload::Plan.
+  // Replaces the current base. See BaseUpload::Plan and ReadOmittingDeletedTopics.
   absl::Status Plan(const CutSource& source, LogCut* cut, int64_t after_point, Uploader uploader)
       EVENTLOG_LOCKS(mutex_) EVENTLOG_LOCKS(progress_mutex_);
   // Uploads a few chunks, or abandons an outdated base. Returns false if `uploader` has nothing to

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "backup/log_opening.h"
 #include "continuous_backup/chunk_writer.h"
 #include "continuous_backup/object_format.h"
 
@@ -31,12 +32,15 @@ class ChunkInventory {
   void NoteBaseCommitted() { unreferenced_.clear(); }
 
   SegmentPieces& pieces() { return pieces_; }
+  // The opening of the log whose files pieces() are known to match.
+  LogOpening& compared_with() { return compared_with_; }
   // Forgets the pieces in these chunks.
   void Forget(const std::set<ChunkRef>& chunks);
 
  private:
   ChunkWriter* const writer_;
   SegmentPieces pieces_;
+  LogOpening compared_with_;
   std::map<ChunkRef, ChunkRef> unreferenced_;  // the key has no after_point
 };
 

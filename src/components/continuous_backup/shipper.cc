@@ -17,6 +17,8 @@ namespace {
 
 using Uploader = BaseUploader::Uploader;
 
+constexpr int64_t kAbandonedBasesBeforeWarning = 10;
+
 std::set<SegmentId> RewrittenSegments(const LogCut& cut) {
   std::set<SegmentId> rewritten;
   for (const auto& [key, partition] : cut.partitions) {
@@ -156,9 +158,11 @@ absl::Status Shipper::Examine(CutSource source) {
   EVENTLOG_RETURN_IF_ERROR(
       CheckContinues(store_->location(), points_->stored(), stored, source, cut));
   if (streaming != nullptr) {
-    EVENTLOG_ASSIGN_OR_RETURN(const bool continues, AddChanges(streaming, source, &cut, time));
-    if (!continues) state_ = NeedsBase();
-    return absl::OkStatus();
+    return ReadOmittingDeletedTopics(source, &cut, [&]() -> absl::Status {
+      EVENTLOG_ASSIGN_OR_RETURN(const bool continues, AddChanges(streaming, source, &cut, time));
+      if (!continues) state_ = NeedsBase();
+      return absl::OkStatus();
+    });
   }
   EVENTLOG_RETURN_IF_ERROR(bases_.Plan(source, &cut, points_->stored().number, Uploader::kShipper));
   const EndOffsets ends = EndsOfCut(cut);
@@ -232,14 +236,13 @@ bool Shipper::IsBaseDue(const Streaming& streaming) const {
 // After an error, the next cut is tried.
 void Shipper::PlanNextBase(Streaming* streaming, const CutSource& source, LogCut* cut) {
   const PointHeader& point = points_->added();
+  const EndOffsets ends_of_point = EndsOfCut(*cut);
   const absl::Status planned =
       bases_.Plan(source, cut, points_->stored().number, Uploader::kMaintenance);
   if (absl::IsDataLoss(planned)) report_.warning = std::string(planned.message());
   if (!planned.ok()) return;
-  if (StateHash(cut->metadata.catalog, cut->metadata.checkpoint, EndsOfCut(*cut)) !=
-      point.state_hash) {
-    return bases_.Forget({});
-  }
+  // The base may lack a topic that was deleted, because only later points will reference it.
+  if (!std::ranges::includes(ends_of_point, EndsOfCut(*cut))) return bases_.Forget({});
   streaming->next_base = {RewrittenSegments(*cut), point.number, point.restore_bytes};
   // This base includes the deletions up to now, and so does any that replaces it.
   streaming->is_base_outdated = false;
@@ -263,8 +266,16 @@ absl::Status Shipper::AdvanceBase(UploadingBase* uploading) {
   const int64_t number = points_->stored().number + 1;
   absl::Status advanced = bases_.Advance(Uploader::kShipper).status();
   const BaseUploader::Progress progress = bases_.progress();
-  if (!progress.exists) state_ = NeedsBase();
+  if (!progress.exists) {
+    state_ = NeedsBase();
+    if (advanced.ok() && ++abandoned_bases_ == kAbandonedBasesBeforeWarning) {
+      report_.warning =
+          "the log deletes segments faster than they can be uploaded, so there is no new restore "
+          "point; raise segment.bytes and the retention limits of its busiest topics";
+    }
+  }
   if (!progress.manifest.has_value()) return advanced;
+  abandoned_bases_ = 0;
   points_->UseBase({.point = number, .manifest = *progress.manifest}, progress.bytes);
   bases_.NoteCommitted();
   auto [differ, ends, rewritten, cut] = std::move(*uploading);
