@@ -76,9 +76,9 @@ absl::Status LogCopier::CopyPartition(const LogCut& cut, const PartitionKey& key
 }
 
 // Returns the order in which to copy the partitions. The later a partition is copied, the more
-// likely it is that the log has deleted one of its files. Partitions where that has already
-// happened are therefore copied first. The newest topics are next, because they are often
-// short-lived.
+// likely it is that the log has deleted one of its files. Topics that were created during the run
+// are therefore copied first, because they are often short-lived. Partitions where a deletion has
+// already happened are next.
 std::vector<PartitionKey> LogCopier::CopyOrder(const LogCut& cut) const {
   std::vector<PartitionKey> keys;
   keys.reserve(cut.partitions.size());
@@ -86,13 +86,16 @@ std::vector<PartitionKey> LogCopier::CopyOrder(const LogCut& cut) const {
   std::reverse(keys.begin(), keys.end());
   std::stable_partition(keys.begin(), keys.end(),
                         [this](const PartitionKey& key) { return overtaken_.contains(key); });
+  std::stable_partition(keys.begin(), keys.end(), [this](const PartitionKey& key) {
+    return key.first >= source_.first_new_topic_id;
+  });
   return keys;
 }
 
 // Copies all partitions. If the log has deleted a file of one partition, the others are still
-// copied, so that the retry has less to do. Topics that were both created and deleted during the
-// backup run are removed from `catalog`.
-absl::Status LogCopier::CopyPartitions(const LogCut& cut, CatalogFile* catalog) {
+// copied, so that the retry has less to do. A deleted topic cannot be omitted, because the
+// application may have moved its records to another topic after the cut.
+absl::Status LogCopier::CopyPartitions(const LogCut& cut) {
   absl::Status outdated;
   std::set<int32_t> deleted;
   for (const PartitionKey& key : CopyOrder(cut)) {
@@ -101,7 +104,6 @@ absl::Status LogCopier::CopyPartitions(const LogCut& cut, CatalogFile* catalog) 
     if (copied.ok()) continue;
     if (IsTopicDeleted(source_, key.first)) {
       deleted.insert(key.first);
-      if (key.first >= source_.first_new_topic_id) continue;
       outdated.Update(absl::UnavailableError("the log deletes topics faster than they are copied"));
       continue;
     }
@@ -109,7 +111,6 @@ absl::Status LogCopier::CopyPartitions(const LogCut& cut, CatalogFile* catalog) 
     if (!absl::IsNotFound(copied) && !absl::IsUnavailable(copied)) return copied;
     outdated.Update(copied);
   }
-  std::erase_if(catalog->topics, [&](const auto& topic) { return deleted.contains(topic.id); });
   return outdated;
 }
 
@@ -141,13 +142,11 @@ absl::Status LogCopier::Copy(const LogCut& cut, const LogMoment& started) {
   EVENTLOG_RETURN_IF_ERROR(MakeDirectory(file_system_, segments));
   journal_.assign(1, GroupBuilder());
   entries_.clear();
-  EVENTLOG_RETURN_IF_ERROR(CopyPartitions(cut, &catalog));
+  EVENTLOG_RETURN_IF_ERROR(CopyPartitions(cut));
   EVENTLOG_RETURN_IF_ERROR(RemoveOtherPartitions(catalog));
   EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(segments));
   checkpoint.partitions.clear();
-  for (const auto& [key, entry] : entries_) {
-    if (FindCatalogTopic(catalog, key.first) != nullptr) checkpoint.partitions.push_back(entry);
-  }
+  for (const auto& [key, entry] : entries_) checkpoint.partitions.push_back(entry);
   MarkAsBackup(started, &metadata);
   return WriteBackupMetadata(file_system_, target_, std::move(metadata), absl::MakeSpan(journal_));
 }

@@ -45,7 +45,7 @@ class LogCopier {
   using CopiedSegments = std::map<SegmentName, CopiedSegment>;
 
   std::vector<PartitionKey> CopyOrder(const LogCut& cut) const;
-  absl::Status CopyPartitions(const LogCut& cut, CatalogFile* catalog);
+  absl::Status CopyPartitions(const LogCut& cut);
   absl::Status CopyPartition(const LogCut& cut, const PartitionKey& key);
   absl::Status CopySegments(const LogCut& cut, const PartitionKey& key,
                             const std::vector<SegmentExtent>& segments);

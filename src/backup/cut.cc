@@ -26,6 +26,10 @@ absl::Status ChangedDuringCut() {
   return absl::UnavailableError("the log changes faster than its journal can be read");
 }
 
+int64_t CountDeletedTopics(const CatalogFile& catalog) {
+  return catalog.next_topic_id - 1 - std::ssize(catalog.topics);
+}
+
 class CutFinder {
  public:
   CutFinder(const CutSource& source, LogCut* cut)
@@ -139,7 +143,9 @@ absl::Status CutFinder::Scan(LogMetadataFiles metadata, Selection is_selected) {
 // journal.
 absl::Status CutFinder::ReadJournalAndMetadata() {
   const std::string& directory = source_.log_directory;
-  EVENTLOG_ASSIGN_OR_RETURN(const Checkpoint before, ReadLiveCheckpoint(file_system_, directory));
+  EVENTLOG_ASSIGN_OR_RETURN(const LogMetadataFiles earlier,
+                            ReadMetadataFiles(file_system_, directory));
+  const Checkpoint& before = earlier.checkpoint;
   auto journal = source_.cache != nullptr
                      ? source_.cache->ReadJournal(before)
                      : ReadJournal(file_system_, directory, before, RecoveryMode::kRefuse,
@@ -147,14 +153,18 @@ absl::Status CutFinder::ReadJournalAndMetadata() {
   EVENTLOG_ASSIGN_OR_RETURN(cut_.metadata, ReadMetadataFiles(file_system_, directory));
   // If the checkpoint was replaced, the writer may have reused journal files during the read.
   if (cut_.metadata.checkpoint != before) return ChangedDuringCut();
+  // The read may have missed the watermark note that precedes a topic's deletion.
+  if (CountDeletedTopics(cut_.metadata.catalog) != CountDeletedTopics(earlier.catalog)) {
+    return ChangedDuringCut();
+  }
   EVENTLOG_ASSIGN_OR_RETURN(cut_.journal, std::move(journal));
   return absl::OkStatus();
 }
 
 // Whether the scan of step 1 must be repeated. That is the case if the log was reopened, because
 // recovery may have truncated scanned records. It is also the case if a topic was deleted: the
-// application may first have copied its records to a topic that was already scanned, and no
-// watermark note is written before a topic deletion.
+// application may first have copied its records to a topic that was already scanned, and older
+// releases write no watermark note before a topic deletion.
 bool CutFinder::IsScanOutdated(const LogMetadataFiles& before_scan) const {
   const auto is_deleted = [this](const CatalogTopic& topic) {
     return topic.id < source_.first_new_topic_id &&

@@ -61,9 +61,8 @@ struct CutSource {
   FileSystem* file_system = nullptr;
   std::string log_directory = {};
   HoldMetadata hold_metadata = {};
-  // Topics with this ID or a higher one were created after the backup run started. If such a topic
-  // is deleted during the run, the backup omits it. If an older topic is deleted, the run must find
-  // a new cut, which then includes all records that were acknowledged before the deletion.
+  // Topics with this ID or a higher one were created after the backup run started. They are often
+  // short-lived, so they are read first, and their deletion does not restart the search for a cut.
   int32_t first_new_topic_id = 0;
   // Whether to fill PartitionCut::listed, which ReadPartitionContents needs.
   bool lists_segments = true;

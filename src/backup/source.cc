@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "backup/log_opening.h"
 #include "backup/replica_state.h"
 #include "base/error.h"
 #include "format/file_names.h"
@@ -23,21 +22,6 @@ absl::Status CheckHasLog(FileSystem* file_system, const std::string& directory) 
                    directory + (is_store ? " is the store of a continuous backup; restore it with "
                                            "`eventlog restore` (RestoreFromStore)"
                                          : ": the directory contains no log or backup"));
-}
-
-// Returns whether a topic was removed from the cut.
-bool OmitDeletedTopics(const CutSource& source, LogCut* cut) {
-  const auto now = ReadMetadataFiles(source.file_system, source.log_directory);
-  // A reopened log may have been replaced, for example by a restore.
-  if (!now.ok() || LogOpening::Of(now->checkpoint) != LogOpening::Of(cut->metadata.checkpoint)) {
-    return false;
-  }
-  const auto is_omitted = [&](int32_t id) {
-    return id >= source.first_new_topic_id && FindCatalogTopic(now->catalog, id) == nullptr;
-  };
-  std::erase_if(cut->partitions, [&](const auto& each) { return is_omitted(each.first.first); });
-  return std::erase_if(cut->metadata.catalog.topics,
-                       [&](const CatalogTopic& topic) { return is_omitted(topic.id); }) > 0;
 }
 
 }  // namespace
@@ -74,14 +58,6 @@ absl::StatusOr<LogCut> FindCutWithRetries(const CutSource& source) {
 bool IsTopicDeleted(const CutSource& source, int32_t topic_id) {
   const auto now = ReadMetadataFiles(source.file_system, source.log_directory);
   return now.ok() && FindCatalogTopic(now->catalog, topic_id) == nullptr;
-}
-
-absl::Status ReadOmittingDeletedTopics(const CutSource& source, LogCut* cut,
-                                       absl::FunctionRef<absl::Status()> read) {
-  for (;;) {
-    absl::Status status = read();
-    if (status.ok() || !OmitDeletedTopics(source, cut)) return status;
-  }
 }
 
 absl::StatusOr<CutSource> OpenCutSource(FileSystem* file_system, const std::string& directory,

@@ -25,12 +25,6 @@ absl::StatusOr<LogCut> FindCutWithRetries(const CutSource& source);
 // Reads the catalog again. Returns false if that fails.
 bool IsTopicDeleted(const CutSource& source, int32_t topic_id);
 
-// Calls `read`, which reads the records of `cut` from the log's files. If it fails, and the log has
-// deleted topics that were created after the run started, removes those from the cut and calls it
-// again. A new cut would not help if the application's topics live for less time than a read takes.
-absl::Status ReadOmittingDeletedTopics(const CutSource& source, LogCut* cut,
-                                       absl::FunctionRef<absl::Status()> read);
-
 // Begins a run that copies the log from outside its writer. Also returns the log's metadata, if
 // `metadata` is set. Fails like ReadSourceMetadata and ReadSettledMark.
 absl::StatusOr<CutSource> OpenCutSource(FileSystem* file_system, const std::string& directory,

@@ -31,15 +31,6 @@ absl::StatusOr<bool> HasPiece(File* file, const SegmentPiece& piece) {
   return HashOfHeader({header.data(), header.size()}, piece.header_position) == piece.header_hash;
 }
 
-// Returns null if the log has deleted the segment, but NotFound if it has deleted the whole topic.
-absl::StatusOr<std::unique_ptr<File>> OpenSegment(const CutSource& source, const SegmentId& id,
-                                                  const std::string& path) {
-  auto file = source.file_system->OpenFile(path, FileSystem::Open::kReadOnly);
-  if (absl::IsNotFound(file.status()) && !IsTopicDeleted(source, id.partition.first))
-    return nullptr;
-  return file;
-}
-
 }  // namespace
 
 absl::StatusOr<BaseUpload> BaseUpload::Plan(const CutSource& source, LogCut* cut,
@@ -58,6 +49,16 @@ absl::StatusOr<BaseUpload> BaseUpload::Plan(const CutSource& source, LogCut* cut
   for (const Gap& segment : segments) upload.AddGaps(segment);
   EVENTLOG_RETURN_IF_ERROR(upload.OrderGaps(source));
   return upload;
+}
+
+absl::Status BaseUpload::Open(const CutSource& source, Gap* gap) {
+  if (gap->file != nullptr) return absl::OkStatus();
+  auto file = source.file_system->OpenFile(gap->path, FileSystem::Open::kReadOnly);
+  if (absl::IsNotFound(file.status()) && !IsTopicDeleted(source, gap->id.partition.first)) {
+    return absl::OkStatus();
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(gap->file, std::move(file));
+  return absl::OkStatus();
 }
 
 // Adds each segment as one gap.
@@ -79,6 +80,10 @@ absl::Status BaseUpload::AddPartition(const CutSource& source, LogCut* cut, cons
                          .end_offset = segment.end_offset,
                          .is_short_lived = is_short_lived,
                          .is_managed = IsManaged(topic.configs)});
+    // A new topic may be deleted before the other partitions are planned.
+    if (key.first >= source.first_new_topic_id && segments->size() <= kMaxOpenSegments) {
+      EVENTLOG_RETURN_IF_ERROR(Open(source, &segments->back()));
+    }
   }
   const PartitionCheckpoint& entry = changes_.checkpoint->partitions.emplace_back(
       EntryOfCopy(key, partition.checkpoint, contents));
@@ -99,7 +104,9 @@ absl::Status BaseUpload::ForgetOutdatedPieces(const CutSource& source, const Che
   SegmentPieces current;
   std::map<ChunkRef, int64_t> used_bytes;
   for (Gap& segment : *segments) {
-    EVENTLOG_ASSIGN_OR_RETURN(const auto file, OpenSegment(source, segment.id, segment.path));
+    Gap opened = segment;
+    EVENTLOG_RETURN_IF_ERROR(Open(source, &opened));
+    const std::shared_ptr<File>& file = opened.file;
     const bool is_deleted = file == nullptr;
     if (!is_deleted && segment.end_position == SegmentExtent::kWholeFile) {
       EVENTLOG_ASSIGN_OR_RETURN(segment.end_position, file->Size());
@@ -149,7 +156,7 @@ absl::Status BaseUpload::OrderGaps(const CutSource& source) {
   std::stable_partition(gaps_.begin(), gaps_.end(),
                         [](const Gap& gap) { return gap.is_short_lived; });
   for (std::size_t i = 0; i < std::min(gaps_.size(), kMaxOpenSegments); ++i) {
-    EVENTLOG_ASSIGN_OR_RETURN(gaps_[i].file, OpenSegment(source, gaps_[i].id, gaps_[i].path));
+    EVENTLOG_RETURN_IF_ERROR(Open(source, &gaps_[i]));
   }
   std::stable_partition(gaps_.begin(), gaps_.end(), [](const Gap& gap) {
     return gap.end_position - gap.position < kSmallPieceBytes;

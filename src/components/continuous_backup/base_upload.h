@@ -60,6 +60,8 @@ class BaseUpload {
 
   BaseUpload(FileSystem* file_system, ChunkInventory* inventory, int64_t after_point)
       : file_system_(file_system), inventory_(inventory), after_point_(after_point) {}
+  // Sets Gap::file, unless the log has deleted the segment. NotFound: it has deleted the topic.
+  static absl::Status Open(const CutSource& source, Gap* gap);
   absl::Status AddPartition(const CutSource& source, LogCut* cut, const PartitionKey& key,
                             std::vector<Gap>* segments);
   absl::Status ForgetOutdatedPieces(const CutSource& source, const Checkpoint& checkpoint,

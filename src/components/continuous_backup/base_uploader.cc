@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "backup/source.h"
 #include "base/error.h"
+#include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -33,12 +33,26 @@ absl::Status BaseUploader::Plan(const CutSource& source, LogCut* cut, int64_t af
   FairMutexLock lock(&mutex_);
   upload_.reset();
   uploader_ = uploader;
-  absl::Status planned = ReadOmittingDeletedTopics(source, cut, [&]() -> absl::Status {
-    EVENTLOG_ASSIGN_OR_RETURN(upload_, BaseUpload::Plan(source, cut, &inventory_, after_point));
-    return absl::OkStatus();
-  });
+  absl::StatusOr<BaseUpload> planned = BaseUpload::Plan(source, cut, &inventory_, after_point);
+  if (planned.ok()) upload_ = *std::move(planned);
   Publish();
-  return planned;
+  return planned.status();  // NOLINT(bugprone-use-after-move): only the value was moved
+}
+
+std::string BaseUploader::TakeWarning() {
+  MutexLock lock(&progress_mutex_);
+  return std::exchange(warning_, {});
+}
+
+void BaseUploader::Abandon(const absl::Status& cause) {
+  constexpr int64_t kAbandonedBeforeWarning = 10;
+  upload_.reset();
+  if (++abandoned_ != kAbandonedBeforeWarning) return;
+  MutexLock lock(&progress_mutex_);
+  warning_ = fmt::format(
+      "the upload of the log's segments was restarted {} times, most recently because of: {}. If "
+      "the log deletes segments before they can be read, raise segment.bytes of that topic",
+      abandoned_, std::string(cause.message()));
 }
 
 absl::StatusOr<bool> BaseUploader::Advance(Uploader uploader) {
@@ -47,7 +61,7 @@ absl::StatusOr<bool> BaseUploader::Advance(Uploader uploader) {
     return false;
   const absl::Status advanced = upload_->Advance();
   const bool is_loss = absl::IsDataLoss(advanced);
-  if (is_loss) upload_.reset();
+  if (is_loss) Abandon(advanced);
   Publish();
   // The upload may have raced with retention or compaction, so the error must repeat.
   if (is_loss && std::exchange(last_loss_, advanced) != advanced) return true;
@@ -58,6 +72,7 @@ absl::StatusOr<bool> BaseUploader::Advance(Uploader uploader) {
 void BaseUploader::NoteCommitted() {
   FairMutexLock lock(&mutex_);
   inventory_.NoteBaseCommitted();
+  abandoned_ = 0;
   upload_.reset();
   Publish();
 }

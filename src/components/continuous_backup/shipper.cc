@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "backup/log_opening.h"
 #include "backup/replica_state.h"
 #include "backup/source.h"
 #include "base/error.h"
@@ -17,8 +18,6 @@ namespace {
 
 using Uploader = BaseUploader::Uploader;
 
-constexpr int64_t kAbandonedBasesBeforeWarning = 10;
-
 std::set<SegmentId> RewrittenSegments(const LogCut& cut) {
   std::set<SegmentId> rewritten;
   for (const auto& [key, partition] : cut.partitions) {
@@ -27,6 +26,18 @@ std::set<SegmentId> RewrittenSegments(const LogCut& cut) {
     }
   }
   return rewritten;
+}
+
+// Returns whether the cut had a topic that the log has deleted since.
+bool RemoveDeletedTopics(const CutSource& source, LogCut* cut) {
+  const auto now = ReadMetadataFiles(source.file_system, source.log_directory);
+  if (!now.ok() || LogOpening::Of(now->checkpoint) != LogOpening::Of(cut->metadata.checkpoint)) {
+    return false;
+  }
+  const auto is_deleted = [&](int32_t id) { return FindCatalogTopic(now->catalog, id) == nullptr; };
+  std::erase_if(cut->partitions, [&](const auto& each) { return is_deleted(each.first.first); });
+  return std::erase_if(cut->metadata.catalog.topics,
+                       [&](const CatalogTopic& topic) { return is_deleted(topic.id); }) > 0;
 }
 
 }  // namespace
@@ -115,6 +126,9 @@ absl::StatusOr<bool> Shipper::ShipNext() {
   if (std::holds_alternative<Starting>(state_)) EVENTLOG_RETURN_IF_ERROR(Start());
   EVENTLOG_RETURN_IF_ERROR(FlushPoint());
   HandleLoss();
+  if (std::string warning = bases_.TakeWarning(); !warning.empty()) {
+    report_.warning = std::move(warning);
+  }
   if (auto* const uploading = std::get_if<UploadingBase>(&state_)) {
     EVENTLOG_RETURN_IF_ERROR(AdvanceBase(uploading));
   } else {
@@ -158,11 +172,11 @@ absl::Status Shipper::Examine(CutSource source) {
   EVENTLOG_RETURN_IF_ERROR(
       CheckContinues(store_->location(), points_->stored(), stored, source, cut));
   if (streaming != nullptr) {
-    return ReadOmittingDeletedTopics(source, &cut, [&]() -> absl::Status {
-      EVENTLOG_ASSIGN_OR_RETURN(const bool continues, AddChanges(streaming, source, &cut, time));
-      if (!continues) state_ = NeedsBase();
-      return absl::OkStatus();
-    });
+    const absl::StatusOr<bool> continues = AddChanges(streaming, source, &cut, time);
+    // Parts that no point references expire only after a new base.
+    streaming->is_base_outdated |= !continues.ok();
+    if (continues.ok() && !*continues) state_ = NeedsBase();
+    return continues.status();
   }
   EVENTLOG_RETURN_IF_ERROR(bases_.Plan(source, &cut, points_->stored().number, Uploader::kShipper));
   const EndOffsets ends = EndsOfCut(cut);
@@ -237,11 +251,13 @@ bool Shipper::IsBaseDue(const Streaming& streaming) const {
 void Shipper::PlanNextBase(Streaming* streaming, const CutSource& source, LogCut* cut) {
   const PointHeader& point = points_->added();
   const EndOffsets ends_of_point = EndsOfCut(*cut);
-  const absl::Status planned =
-      bases_.Plan(source, cut, points_->stored().number, Uploader::kMaintenance);
+  // The base may lack a topic that was deleted, because only later points will reference it.
+  absl::Status planned;
+  do {
+    planned = bases_.Plan(source, cut, points_->stored().number, Uploader::kMaintenance);
+  } while (!planned.ok() && RemoveDeletedTopics(source, cut));
   if (absl::IsDataLoss(planned)) report_.warning = std::string(planned.message());
   if (!planned.ok()) return;
-  // The base may lack a topic that was deleted, because only later points will reference it.
   if (!std::ranges::includes(ends_of_point, EndsOfCut(*cut))) return bases_.Forget({});
   streaming->next_base = {RewrittenSegments(*cut), point.number, point.restore_bytes};
   // This base includes the deletions up to now, and so does any that replaces it.
@@ -266,16 +282,8 @@ absl::Status Shipper::AdvanceBase(UploadingBase* uploading) {
   const int64_t number = points_->stored().number + 1;
   absl::Status advanced = bases_.Advance(Uploader::kShipper).status();
   const BaseUploader::Progress progress = bases_.progress();
-  if (!progress.exists) {
-    state_ = NeedsBase();
-    if (advanced.ok() && ++abandoned_bases_ == kAbandonedBasesBeforeWarning) {
-      report_.warning =
-          "the log deletes segments faster than they can be uploaded, so there is no new restore "
-          "point; raise segment.bytes and the retention limits of its busiest topics";
-    }
-  }
+  if (!progress.exists) state_ = NeedsBase();
   if (!progress.manifest.has_value()) return advanced;
-  abandoned_bases_ = 0;
   points_->UseBase({.point = number, .manifest = *progress.manifest}, progress.bytes);
   bases_.NoteCommitted();
   auto [differ, ends, rewritten, cut] = std::move(*uploading);

@@ -117,8 +117,7 @@ class Shipper {
   Maintenance maintenance_{options_.clock, &chunks_, &bases_};
   std::variant<Starting, NeedsBase, UploadingBase, Streaming> state_;
   std::optional<PointWriter> points_;  // set once this process has taken over the store
-  CutTime pending_;              // the cut that the store has once the pending point is stored
-  int64_t abandoned_bases_ = 0;  // since the last one that Ship has finished
+  CutTime pending_;  // the cut that the store has once the pending point is stored
   Report report_;
   std::atomic<int64_t> point_bytes_{0};
 };

@@ -300,6 +300,8 @@ absl::Status TopicManager::DeleteTopic(std::string_view name, int32_t id) {
 
 absl::Status TopicManager::RemoveTopic(const std::shared_ptr<TopicState>& topic,
                                        absl::Status* files) const {
+  // A backup without the topic needs the records that the application has moved out of it (R22).
+  EVENTLOG_RETURN_IF_ERROR(environment_.storage->journal()->NoteWatermarks());
   // No checkpoint may run while the files are deleted.
   const Checkpointer::Guard no_checkpoint(environment_.checkpointer);
   EVENTLOG_RETURN_IF_ERROR(CatalogFailed(

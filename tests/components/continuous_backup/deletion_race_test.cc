@@ -43,13 +43,14 @@ bool IsSegmentAt(const std::string& path, int64_t base_offset) {
   return path.ends_with(internal::SegmentPath("", base_offset));
 }
 
-TEST_CASE_METHOD(RacingLog, "topics that are deleted before they can be read do not stop a backup",
+TEST_CASE_METHOD(RacingLog, "topics that exist for less time than a backup's pass do not stop it",
                  "[backup]") {
   Append("kept");
   Append("SECRET", 1, "gone");
   Open();
   int count = 0;
-  StartRace([&](const std::string&) {
+  StartRace([&](const std::string& path) {
+    if (!path.starts_with(internal::PartitionDirectory("log", 1, 0))) return;
     Append(kLarge, 1, fmt::format("temp-{}", ++count));
     if (count > 1) Must(log.DeleteTopic(fmt::format("temp-{}", count - 1)));
   });
@@ -64,6 +65,7 @@ TEST_CASE_METHOD(RacingLog, "topics that are deleted before they can be read do 
     if (i == 0) Must(log.DeleteTopic("gone"));
     clock.Advance(kKeep / 4);
   }
+  CHECK(count > 12);
   CHECK_FALSE(StoreContains("SECRET"));  // so there was a new base
 }
 
@@ -109,7 +111,7 @@ TEST_CASE_METHOD(RollingLog, "a backup warns if segments are deleted before it c
     Must(rolling.DeleteRecords(0, start += 3));
   });
   Ship();
-  CHECK_THAT(backup.Describe().warning, Catch::Contains("deletes segments faster"));
+  CHECK_THAT(backup.Describe().warning, Catch::Contains("raise segment.bytes"));
   CHECK(RestoredState() == StateOf(&log));
 }
 

@@ -331,6 +331,37 @@ TEST_CASE("a backup keeps records that are moved to a new topic while the backup
   }
 }
 
+TEST_CASE("a backup keeps records that pass through a temporary topic while the backup runs",
+          "[backup]") {
+  for (int64_t delay = 1, moved = 1; moved == delay; ++delay) {
+    MemoryFileSystem memory;
+    Log log =
+        test::OpenLog({.directory = "log", .background_thread = false, .file_system = &memory});
+    const Topic output = *log.CreateTopic("output");
+    const Topic progress = *log.CreateTopic("progress");
+    FaultFileSystem files(&memory);
+    int64_t created_at = -1;
+    files.Intercept([&](const FaultFileSystem::Call& next) {
+      if (created_at < 0 && next.path.starts_with("log/segments")) {
+        created_at = next.number;
+        AppendBy(Route::kKafkaBatch, log, *log.CreateTopic("temporary"));
+        AppendBy(Route::kKafkaBatch, log, progress);
+      } else if (created_at >= 0 && next.number == created_at + delay) {
+        ++moved;
+        AppendBy(Route::kKafkaBatch, log, output);
+        REQUIRE(log.DeleteTopic("temporary").ok());
+      }
+      return absl::OkStatus();
+    });
+    INFO("the records move " << delay << " calls after the topic is created");
+    REQUIRE(BackUp({.file_system = &files, .log_directory = "log", .directory = "copy"}).ok());
+    Log copy =
+        test::OpenLog({.directory = "copy", .background_thread = false, .file_system = &memory});
+    REQUIRE(EndOf(&copy, "progress") == 1);
+    REQUIRE(EndOf(&copy, "temporary") + EndOf(&copy, "output") >= 1);
+  }
+}
+
 TEST_CASE("a backup loses no key when the topic is compacted concurrently", "[backup]") {
   for (int64_t call = 1, compacted = 1; compacted == call; ++call) {
     MemoryFileSystem memory;
