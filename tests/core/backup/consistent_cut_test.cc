@@ -333,10 +333,12 @@ TEST_CASE("a backup keeps records that are moved to a new topic while the backup
 
 TEST_CASE("a backup keeps records that pass through a temporary topic while the backup runs",
           "[backup]") {
+  const bool crashes = GENERATE(false, true);  // before the checkpoint that ends the deletion
   for (int64_t delay = 1, moved = 1; moved == delay; ++delay) {
     MemoryFileSystem memory;
+    FaultFileSystem written(&memory);
     Log log =
-        test::OpenLog({.directory = "log", .background_thread = false, .file_system = &memory});
+        test::OpenLog({.directory = "log", .background_thread = false, .file_system = &written});
     const Topic output = *log.CreateTopic("output");
     const Topic progress = *log.CreateTopic("progress");
     FaultFileSystem files(&memory);
@@ -349,7 +351,12 @@ TEST_CASE("a backup keeps records that pass through a temporary topic while the 
       } else if (created_at >= 0 && next.number == created_at + delay) {
         ++moved;
         AppendBy(Route::kKafkaBatch, log, output);
-        REQUIRE(log.DeleteTopic("temporary").ok());
+        written.Intercept([crashes, has_begun = false](const FaultFileSystem::Call& call) mutable {
+          const bool fails = crashes && has_begun && !call.path.starts_with("log/catalog");
+          has_begun |= call.path.starts_with("log/catalog");
+          return fails ? absl::InternalError("crashed") : absl::OkStatus();
+        });
+        REQUIRE(log.DeleteTopic("temporary").ok() == !crashes);
       }
       return absl::OkStatus();
     });
