@@ -122,7 +122,8 @@ TEST_CASE_METHOD(RacingLog, "an uploaded segment is not reused if events were er
   for (const EventStore& each : {events, others}) {
     Must(each.Append({{.stream = "ann", .type = "T"}, {.stream = "ben", .type = "T"}}));
   }
-  Must(events.Append({{.stream = "cat", .type = "T", .data = "SECRET"}}));
+  // A large segment does not share its chunk with the one that the next erasure replaces.
+  Must(events.Append({{.stream = "cat", .type = "T", .data = "SECRET" + kLarge}}));
   Must(events.Erase({.stream = "ann"}));  // rolls the segment
   int opens_until_erasure = 0;
   StartRace([&](const std::string&) {
