@@ -60,6 +60,7 @@ absl::StatusOr<LogMetadataFiles> CopyRun::CopyWith(LogCopier* copier) {
   LogMetadataFiles copied;
   const auto copy = [&]() -> absl::Status {
     EVENTLOG_RETURN_IF_ERROR(input_.on_copied(0));
+    source_.short_lived = copier->short_lived();
     EVENTLOG_ASSIGN_OR_RETURN(LogCut cut, FindCut(source_));
     if (cut.metadata.checkpoint.log_id != log_id_) {
       return absl::FailedPreconditionError(input_.log_directory +

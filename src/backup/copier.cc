@@ -53,6 +53,7 @@ absl::Status LogCopier::CopySegments(const LogCut& cut, const PartitionKey& key,
     CopiedSegment& entry = copied[segment.name];
     if (entry.is_complete) continue;
     copy.segment = segment;
+    EVENTLOG_ASSIGN_OR_RETURN(copy.file, OpenSegment(file_system_, partition, segment.name));
     EVENTLOG_ASSIGN_OR_RETURN(const bool is_reused, CopySegment(file_system_, copy, policy_));
     entry = {true, is_reused, segment.bytes, segment.end_offset};
   }
@@ -85,7 +86,7 @@ std::vector<PartitionKey> LogCopier::CopyOrder(const LogCut& cut) const {
   for (const auto& [key, partition] : cut.partitions) keys.push_back(key);
   std::reverse(keys.begin(), keys.end());
   std::stable_partition(keys.begin(), keys.end(),
-                        [this](const PartitionKey& key) { return overtaken_.contains(key); });
+                        [this](const PartitionKey& key) { return short_lived_.contains(key); });
   std::stable_partition(keys.begin(), keys.end(), [this](const PartitionKey& key) {
     return key.first >= source_.first_new_topic_id;
   });
@@ -107,7 +108,7 @@ absl::Status LogCopier::CopyPartitions(const LogCut& cut) {
       outdated.Update(absl::UnavailableError("the log deletes topics faster than they are copied"));
       continue;
     }
-    overtaken_.insert(key);
+    short_lived_.insert(key);
     if (!absl::IsNotFound(copied) && !absl::IsUnavailable(copied)) return copied;
     outdated.Update(copied);
   }

@@ -32,6 +32,8 @@ class LogCopier {
   // is the start time of the backup run. Returns the same errors as FindCut.
   absl::Status Copy(const LogCut& cut, const LogMoment& started);
 
+  // See CutSource::short_lived.
+  const std::set<PartitionKey>& short_lived() const { return short_lived_; }
   // Whether the copied segment is a hard link to the file in the previous backup.
   bool IsReused(const PartitionKey& partition, const SegmentName& segment) const;
 
@@ -59,8 +61,7 @@ class LogCopier {
   // The source log's generation at the time when the segments in `copied_` were copied.
   uint64_t generation_ = 0;
   std::map<PartitionKey, CopiedSegments> copied_;
-  // Partitions whose copy failed in an earlier attempt because the log deleted one of their files.
-  std::set<PartitionKey> overtaken_;
+  std::set<PartitionKey> short_lived_;
   std::map<PartitionKey, PartitionCheckpoint> entries_;  // of the copy's checkpoint
   // The records of the cut that are in no copied segment. They become the journal of the copy.
   std::vector<GroupBuilder> journal_;

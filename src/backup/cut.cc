@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "backup/cut_cache.h"
+#include "backup/open_segments.h"
 #include "backup/referenced_ends.h"
 #include "backup/replica_state.h"
 #include "base/error.h"
@@ -260,6 +261,8 @@ absl::Status CutFinder::Run() {
                             ReadMetadataFiles(file_system_, source_.log_directory));
   if (source_.lists_segments) EVENTLOG_RETURN_IF_ERROR(ListAll(before_scan.catalog));
   EVENTLOG_RETURN_IF_ERROR(ScanAll(before_scan));
+  SegmentOpener opener(source_);
+  if (source_.lists_segments) EVENTLOG_RETURN_IF_ERROR(opener.OpenBeforeCut());
   absl::Status read;
   source_.hold_metadata([&] { read = ReadJournalAndMetadata(); });
   EVENTLOG_RETURN_IF_ERROR(read);
@@ -268,6 +271,7 @@ absl::Status CutFinder::Run() {
   EVENTLOG_ASSIGN_OR_RETURN(cut_.partitions,
                             CheckpointedPartitions(source_.log_directory, cut_.metadata));
   for (auto& [key, partition] : cut_.partitions) partition.listed = std::move(listed_[key]);
+  if (source_.lists_segments) EVENTLOG_RETURN_IF_ERROR(opener.OpenAfterCut(&cut_));
   for (const PartitionCheckpoint& entry : cut_.metadata.checkpoint.partitions) {
     EVENTLOG_RETURN_IF_ERROR(FindPartition({entry.topic_id, entry.partition}));
   }

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -64,6 +65,8 @@ struct CutSource {
   // Topics with this ID or a higher one were created after the backup run started. They are often
   // short-lived, so they are read first, and their deletion does not restart the search for a cut.
   int32_t first_new_topic_id = 0;
+  // Partitions in which the log deleted a segment before an earlier attempt had read it.
+  std::set<PartitionKey> short_lived = {};
   // Whether to fill PartitionCut::listed, which ReadPartitionContents needs.
   bool lists_segments = true;
   bool is_replica = false;

@@ -30,8 +30,7 @@ absl::Status ScanLastSegment(FileSystem* file_system, const PartitionCut& cut, i
                              const BatchVisitor& visit, PartitionContents* contents) {
   SegmentExtent& last = contents->segments.back();
   const std::string path = SegmentPath(cut.directory, last.name);
-  EVENTLOG_ASSIGN_OR_RETURN(const auto file,
-                            file_system->OpenFile(path, FileSystem::Open::kReadOnly));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto file, OpenSegment(file_system, cut, last.name));
   if (contents->end_offset >= limit) return absl::OkStatus();
   const auto add = [&](const StoredBatch& batch) -> absl::Status {
     if (visit) EVENTLOG_RETURN_IF_ERROR(visit(last.name.base_offset, batch));
@@ -63,8 +62,7 @@ absl::StatusOr<bool> AddNextSegment(FileSystem* file_system, const PartitionCut&
   if (!contents->segments.empty() && contents->segments.back().name.base_offset == base_offset) {
     return false;
   }
-  const auto file =
-      file_system->OpenFile(SegmentPath(cut.directory, base_offset), FileSystem::Open::kReadOnly);
+  const auto file = OpenSegment(file_system, cut, base_offset);
   if (absl::IsNotFound(file.status())) return false;
   EVENTLOG_RETURN_IF_ERROR(file);
   const auto header = ReadSegmentHeader(file->get());
@@ -86,11 +84,7 @@ absl::StatusOr<std::vector<SegmentExtent>> ListFinished(FileSystem* file_system,
   if (listed.empty() || listed.back().base_offset < entry.segment_base_offset) {
     // The checkpoint references a segment that was created after the directory was listed, so list
     // it again.
-    EVENTLOG_ASSIGN_OR_RETURN(const auto now, ListSegments(file_system, cut.directory));
-    for (const SegmentName& segment : now) {
-      const bool is_new = listed.empty() || segment.base_offset > listed.back().base_offset;
-      if (is_new && !segment.is_replacement()) listed.push_back(segment);
-    }
+    EVENTLOG_RETURN_IF_ERROR(AddNewSegments(file_system, cut.directory, &listed));
   }
   for (std::size_t i = CountBelowLogStart(entry, listed); i < listed.size(); ++i) {
     if (listed[i].base_offset >= entry.segment_base_offset) break;
@@ -105,6 +99,22 @@ absl::StatusOr<std::vector<SegmentExtent>> ListFinished(FileSystem* file_system,
 }
 
 }  // namespace
+
+absl::StatusOr<std::shared_ptr<File>> OpenSegment(FileSystem* file_system, const PartitionCut& cut,
+                                                  const SegmentName& name) {
+  if (const auto open = cut.open.find(name); open != cut.open.end()) return open->second;
+  return file_system->OpenFile(SegmentPath(cut.directory, name), FileSystem::Open::kReadOnly);
+}
+
+absl::Status AddNewSegments(FileSystem* file_system, const std::string& directory,
+                            std::vector<SegmentName>* listed) {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto now, ListSegments(file_system, directory));
+  for (const SegmentName& segment : now) {
+    const bool is_new = listed->empty() || segment.base_offset > listed->back().base_offset;
+    if (is_new && !segment.is_replacement()) listed->push_back(segment);
+  }
+  return absl::OkStatus();
+}
 
 std::optional<JournalFrame> AsFrame(const StoredBatch& batch) {
   const BatchHeader& header = batch.header;

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -31,6 +32,7 @@ struct PartitionCut {
   // The segments that existed before the cut was determined. Segments written by a later compaction
   // must not be copied, because it may have removed a record whose newer version is beyond the cut.
   std::vector<SegmentName> listed = {};
+  std::map<SegmentName, std::shared_ptr<File>> open = {};  // see open_segments.h
   std::vector<JournalFrame> frames = {};  // from the journal and the arena, in any order
 };
 
@@ -53,6 +55,14 @@ struct PartitionContents {
   // batch alive.
   std::shared_ptr<const void> split_batch = {};
 };
+
+// Opens a segment for reading, unless the cut keeps it open. NotFound: the log has deleted it.
+absl::StatusOr<std::shared_ptr<File>> OpenSegment(FileSystem* file_system, const PartitionCut& cut,
+                                                  const SegmentName& name);
+
+// Appends the segments that the log has begun since `listed` was read, except compacted ones.
+absl::Status AddNewSegments(FileSystem* file_system, const std::string& directory,
+                            std::vector<SegmentName>* listed);
 
 // Returns the batch as a frame, or nullopt if its records must stay together, as those of a batch
 // that a Kafka client has encoded.

@@ -49,7 +49,6 @@ class SegmentCopier {
   const SegmentName& name_;
   const std::string source_path_;
   const std::string target_path_;
-  std::unique_ptr<File> source_;
   int64_t bytes_ = 0;
 };
 
@@ -71,8 +70,8 @@ bool SegmentCopier::HasSameEnds(File* previous) const {
   return last.has_value() &&
          ReadEndOffset(previous, copy_.identity.Seed(), *last, bytes_) ==
              copy_.segment.end_offset &&
-         HaveSameBytes(source_.get(), previous, 0, kSegmentHeaderBytes) &&
-         HaveSameBytes(source_.get(), previous, *last, bytes_);
+         HaveSameBytes(copy_.file.get(), previous, 0, kSegmentHeaderBytes) &&
+         HaveSameBytes(copy_.file.get(), previous, *last, bytes_);
 }
 
 // Verifies the segment by reading the target file, so that corruption during copying is detected
@@ -126,9 +125,7 @@ absl::Status SegmentCopier::CopyIndexes(const std::string* link_from) const {
 // segment is never hard-linked to the source, because both the log and a restored copy would append
 // to the same file.
 absl::StatusOr<bool> SegmentCopier::Run() {
-  EVENTLOG_ASSIGN_OR_RETURN(source_,
-                            file_system_->OpenFile(source_path_, FileSystem::Open::kReadOnly));
-  EVENTLOG_ASSIGN_OR_RETURN(bytes_, is_finished() ? source_->Size() : copy_.segment.bytes);
+  EVENTLOG_ASSIGN_OR_RETURN(bytes_, is_finished() ? copy_.file->Size() : copy_.segment.bytes);
   const std::unique_ptr<File> previous = OpenPrevious();
   if (previous != nullptr && is_finished() && !policy_.verify_all && HasSameEnds(previous.get()) &&
       LinkFrom(copy_.previous)) {
@@ -138,10 +135,10 @@ absl::StatusOr<bool> SegmentCopier::Run() {
   }
   const bool is_linked = is_finished() && policy_.may_link && LinkFrom(copy_.source);
   const bool is_reused = !is_linked && previous != nullptr &&
-                         HaveSameBytes(source_.get(), previous.get(), 0, bytes_) &&
+                         HaveSameBytes(copy_.file.get(), previous.get(), 0, bytes_) &&
                          LinkFrom(copy_.previous);
   if (!is_linked && !is_reused) {
-    EVENTLOG_RETURN_IF_ERROR(CopyFile(file_system_, source_path_, target_path_, bytes_,
+    EVENTLOG_RETURN_IF_ERROR(CopyFile(file_system_, copy_.file, source_path_, target_path_, bytes_,
                                       [this](int64_t) { return policy_.on_copied(0); }));
   }
   EVENTLOG_RETURN_IF_ERROR(Verify());

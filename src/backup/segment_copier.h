@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "absl/status/status.h"
@@ -31,13 +32,13 @@ struct SegmentCopy {
   std::string target = {};
   PartitionIdentity identity = {};
   SegmentExtent segment = {};
+  std::shared_ptr<File> file = {};  // the segment in the source log, which may have deleted it
   int32_t max_epoch = 0;
 };
 
 // Copies or hard-links one segment. Returns whether the file of the previous backup was reused. The
-// new directory entry is durable only after the caller syncs the target directory. NotFound: the
-// source file was deleted. DataLoss (kCorruptData, kDurableDataMissing): the source file is corrupt
-// or truncated.
+// new directory entry is durable only after the caller syncs the target directory. DataLoss
+// (kCorruptData, kDurableDataMissing): the source file is corrupt or truncated.
 absl::StatusOr<bool> CopySegment(FileSystem* file_system, const SegmentCopy& copy,
                                  const CopyPolicy& policy);
 

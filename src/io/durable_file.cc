@@ -107,9 +107,9 @@ absl::Status DurableRename(FileSystem* file_system, const std::string& from,
   return SyncName(file_system, to);
 }
 
-absl::Status CopyFile(FileSystem* file_system, const std::string& from, const std::string& to,
-                      int64_t bytes, absl::FunctionRef<absl::Status(int64_t)> on_copied) {
-  EVENTLOG_ASSIGN_OR_RETURN(auto source, file_system->OpenFile(from, FileSystem::Open::kReadOnly));
+absl::Status CopyFile(FileSystem* file_system, std::shared_ptr<File> source,
+                      const std::string& from, const std::string& to, int64_t bytes,
+                      absl::FunctionRef<absl::Status(int64_t)> on_copied) {
   return ReplaceFile(file_system, to, [&](File* copy) -> absl::Status {
     std::string buffer;
     for (int64_t at = 0; at < bytes; at += std::ssize(buffer)) {

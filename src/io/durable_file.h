@@ -56,12 +56,12 @@ absl::Status RemoveSpares(FileSystem* file_system, const std::string& path);
 // old file.
 absl::Status DurableRename(FileSystem* file_system, const std::string& from, const std::string& to);
 
-// Replaces `to`, like ReplaceFile, with a copy of the first `bytes` of `from`, which may be the
-// same file. `on_copied` receives the size of each chunk, and can abort the copy by returning an
-// error. Fails with NotFound if `from` does not exist, and with DataLoss (kDurableDataMissing) if
-// it is too short.
+// Replaces `to`, like ReplaceFile, with a copy of the first `bytes` of `source`, which was opened
+// as `from`. That may be `to`. `on_copied` receives the size of each chunk, and can abort the copy
+// by returning an error. Fails with DataLoss (kDurableDataMissing) if the source is too short.
 absl::Status CopyFile(
-    FileSystem* file_system, const std::string& from, const std::string& to, int64_t bytes,
+    FileSystem* file_system, std::shared_ptr<File> source, const std::string& from,
+    const std::string& to, int64_t bytes,
     absl::FunctionRef<absl::Status(int64_t)> on_copied = [](int64_t) { return absl::OkStatus(); });
 
 // Reads the whole file. Fails with NotFound if it does not exist, and with DataLoss (kCorruptData)

@@ -138,7 +138,8 @@ absl::Status SegmentRepair::Cut(const SegmentName& segment, int64_t bytes) {
   const std::string path = SegmentPath(name_.directory, segment);
   if (segment.base_offset < active_base_) {
     files_->Forget(path);
-    return CopyFile(file_system_, path, path, bytes);
+    EVENTLOG_ASSIGN_OR_RETURN(auto file, file_system_->OpenFile(path, FileSystem::Open::kReadOnly));
+    return CopyFile(file_system_, std::move(file), path, path, bytes);
   }
   EVENTLOG_ASSIGN_OR_RETURN(const auto file, files_->Open(path));
   EVENTLOG_RETURN_IF_ERROR(file->Truncate(bytes));

@@ -34,14 +34,17 @@ absl::StatusOr<bool> HasPiece(File* file, const SegmentPiece& piece) {
 }  // namespace
 
 absl::StatusOr<BaseUpload> BaseUpload::Plan(const CutSource& source, LogCut* cut,
-                                            ChunkInventory* inventory, int64_t after_point) {
-  BaseUpload upload(source.file_system, inventory, after_point);
+                                            ChunkInventory* inventory, int64_t after_point,
+                                            std::set<PartitionKey>* short_lived) {
+  BaseUpload upload(source.file_system, inventory, after_point, short_lived);
   upload.changes_ = {cut->metadata.catalog, cut->metadata.checkpoint};
   auto& entries = upload.changes_.checkpoint->partitions;
   entries.clear();
   std::vector<Gap> segments;
   for (auto each = cut->partitions.rbegin(); each != cut->partitions.rend(); ++each) {
-    EVENTLOG_RETURN_IF_ERROR(upload.AddPartition(source, cut, each->first, &segments));
+    const absl::Status added = upload.AddPartition(source, cut, each->first, &segments);
+    if (!added.ok()) short_lived->insert(each->first);
+    EVENTLOG_RETURN_IF_ERROR(added);
   }
   std::reverse(entries.begin(), entries.end());
   EVENTLOG_RETURN_IF_ERROR(
@@ -80,10 +83,8 @@ absl::Status BaseUpload::AddPartition(const CutSource& source, LogCut* cut, cons
                          .end_offset = segment.end_offset,
                          .is_short_lived = is_short_lived,
                          .is_managed = IsManaged(topic.configs)});
-    // A new topic may be deleted before the other partitions are planned.
-    if (key.first >= source.first_new_topic_id && segments->size() <= kMaxOpenSegments) {
-      EVENTLOG_RETURN_IF_ERROR(Open(source, &segments->back()));
-    }
+    const auto open = partition.open.find(segment.name);
+    if (open != partition.open.end()) segments->back().file = open->second;
   }
   const PartitionCheckpoint& entry = changes_.checkpoint->partitions.emplace_back(
       EntryOfCopy(key, partition.checkpoint, contents));
@@ -231,6 +232,7 @@ absl::Status BaseUpload::StageChunk() {
     Gap rest = gap;
     const absl::StatusOr<SegmentPiece> piece = ReadPiece(&rest, &chunk);
     if (absl::IsNotFound(piece.status())) {
+      short_lived_->insert(gap.id.partition);
       deleted_.Update(
           MakeError(ErrorReason::kDurableDataMissing, std::string(piece.status().message())));
     } else {

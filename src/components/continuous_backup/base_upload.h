@@ -22,9 +22,11 @@ class BaseUpload {
  public:
   // Decides what to upload, and reads the records that are in no segment. The cut must list the
   // segments. Sets its end offsets to those that the base reaches. `after_point` is the store's
-  // newest point. Fails like FindCut.
+  // newest point. This call and Advance add to `short_lived` (see CutSource), which must outlive
+  // the result. Fails like FindCut.
   static absl::StatusOr<BaseUpload> Plan(const CutSource& source, LogCut* cut,
-                                         ChunkInventory* inventory, int64_t after_point);
+                                         ChunkInventory* inventory, int64_t after_point,
+                                         std::set<PartitionKey>* short_lived);
 
   // Verifies and uploads the next chunks. After an error of the store, it can be called again.
   // DataLoss: a segment of the log is corrupt or deleted, or the store has lost a chunk; begin
@@ -58,8 +60,12 @@ class BaseUpload {
     SegmentPiece piece;
   };
 
-  BaseUpload(FileSystem* file_system, ChunkInventory* inventory, int64_t after_point)
-      : file_system_(file_system), inventory_(inventory), after_point_(after_point) {}
+  BaseUpload(FileSystem* file_system, ChunkInventory* inventory, int64_t after_point,
+             std::set<PartitionKey>* short_lived)
+      : file_system_(file_system),
+        inventory_(inventory),
+        after_point_(after_point),
+        short_lived_(short_lived) {}
   // Sets Gap::file, unless the log has deleted the segment. NotFound: it has deleted the topic.
   static absl::Status Open(const CutSource& source, Gap* gap);
   absl::Status AddPartition(const CutSource& source, LogCut* cut, const PartitionKey& key,
@@ -77,6 +83,7 @@ class BaseUpload {
   FileSystem* file_system_;
   ChunkInventory* inventory_;
   int64_t after_point_;
+  std::set<PartitionKey>* short_lived_;
   LogChanges changes_;
   std::deque<Gap> gaps_;
   absl::Status deleted_;          // the error for the first gap whose segment was deleted

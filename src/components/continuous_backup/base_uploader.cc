@@ -28,12 +28,19 @@ BaseUploader::Progress BaseUploader::progress() const {
   return progress_;
 }
 
+std::set<PartitionKey> BaseUploader::short_lived() {
+  FairMutexLock lock(&mutex_);
+  return short_lived_;
+}
+
 absl::Status BaseUploader::Plan(const CutSource& source, LogCut* cut, int64_t after_point,
                                 Uploader uploader) {
   FairMutexLock lock(&mutex_);
   upload_.reset();
   uploader_ = uploader;
-  absl::StatusOr<BaseUpload> planned = BaseUpload::Plan(source, cut, &inventory_, after_point);
+  std::erase_if(short_lived_, [cut](const auto& key) { return !cut->partitions.contains(key); });
+  absl::StatusOr<BaseUpload> planned =
+      BaseUpload::Plan(source, cut, &inventory_, after_point, &short_lived_);
   if (planned.ok()) upload_ = *std::move(planned);
   Publish();
   return planned.status();  // NOLINT(bugprone-use-after-move): only the value was moved

@@ -32,6 +32,8 @@ class BaseUploader {
   // `newest`. With `verify`, downloads them, and returns the number of corrupt chunks.
   absl::StatusOr<int64_t> Load(const BaseRef& newest, SegmentPieces pieces,
                                const std::set<ChunkRef>& lost, bool verify) EVENTLOG_LOCKS(mutex_);
+  // Returns CutSource::short_lived for the cut of the next base.
+  std::set<PartitionKey> short_lived() EVENTLOG_LOCKS(mutex_);
   // Replaces the current base. See BaseUpload::Plan.
   absl::Status Plan(const CutSource& source, LogCut* cut, int64_t after_point, Uploader uploader)
       EVENTLOG_LOCKS(mutex_) EVENTLOG_LOCKS(progress_mutex_);
@@ -55,6 +57,7 @@ class BaseUploader {
 
   FairMutex mutex_;  // held during requests
   ChunkInventory inventory_ ABSL_GUARDED_BY(mutex_);
+  std::set<PartitionKey> short_lived_ ABSL_GUARDED_BY(mutex_);
   std::optional<BaseUpload> upload_ ABSL_GUARDED_BY(mutex_);
   Uploader uploader_ ABSL_GUARDED_BY(mutex_) = Uploader::kShipper;
   absl::Status last_loss_ ABSL_GUARDED_BY(mutex_);

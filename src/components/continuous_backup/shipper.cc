@@ -161,6 +161,7 @@ absl::Status Shipper::Examine(CutSource source) {
   }
   Streaming* const streaming = std::get_if<Streaming>(&state_);
   source.lists_segments = streaming == nullptr || IsBaseDue(*streaming);
+  if (source.lists_segments) source.short_lived = bases_.short_lived();
   EVENTLOG_ASSIGN_OR_RETURN(LogCut cut, FindCut(source));
   time.found = options_.clock->Monotonic();
   time.wall = options_.clock->Now();

@@ -1,4 +1,6 @@
 // A continuous backup of a log that deletes files while they are being read.
+#include "backup/backup.h"
+#include "backup/open_segments.h"
 #include "components/continuous_backup/shipped_log.h"
 #include "eventlog/event_store.h"
 #include "format/file_names.h"
@@ -69,8 +71,30 @@ TEST_CASE_METHOD(RacingLog, "topics that exist for less time than a backup's pas
   CHECK_FALSE(StoreContains("SECRET"));  // so there was a new base
 }
 
+TEST_CASE_METHOD(RacingLog, "compaction that is faster than a backup's pass does not stop it",
+                 "[backup]") {
+  const Topic table = Must(log.OpenTopic("table", {.cleanup_policy = CleanupPolicy::kCompact}));
+  Must(table.Append({.key = "kept", .value = "v"}));
+  Append(kLarge);
+  int compactions = 0;
+  StartRace([&](const std::string& path) {
+    if (!path.starts_with(internal::PartitionDirectory("log", 2, 0)) || compactions == 100) return;
+    Must(table.Append({.key = "changed", .value = std::to_string(++compactions)}));
+    Must(table.Compact());
+  });
+  Ship();
+  CHECK(compactions < 20);
+  CHECK(backup.Describe().warning == "");
+  Must(Restore());
+  Log restored = OpenLog(OptionsFor("restored"));
+  CHECK(Must(Must(restored.OpenTopic("table")).Latest("kept")).value == "v");
+  CHECK(Must(Must(restored.OpenTopic("table")).Latest("changed")).value.has_value());
+}
+
 class RollingLog : public RacingLog {
  public:
+  static constexpr int kSegments = internal::SegmentOpener::kMaxOpen + 1;  // too many to keep open
+
   void Fill(int segments) const {
     for (int i = 0; i < segments; ++i) Must(rolling.Append({.value = kLarge}));
   }
@@ -80,11 +104,11 @@ class RollingLog : public RacingLog {
 
 TEST_CASE_METHOD(RollingLog, "a base is finished although its oldest segment is always deleted",
                  "[backup]") {
-  Fill(20);
+  Fill(kSegments);
   int deletions = 0;
   bool is_new_attempt = false;
   StartRace([&](const std::string& path) {
-    is_new_attempt |= IsSegmentAt(path, deletions + 19);
+    is_new_attempt |= IsSegmentAt(path, deletions + kSegments - 1);
     if (deletions == 100 || !IsSegmentAt(path, deletions)) return;
     if (!std::exchange(is_new_attempt, false)) return;
     Fill(1);
@@ -97,18 +121,18 @@ TEST_CASE_METHOD(RollingLog, "a base is finished although its oldest segment is 
   Must(Restore());
   Log restored = OpenLog(OptionsFor("restored"));
   const LogState state = StateOf(&restored);
-  CHECK(state.at("t-0") == fmt::format("{} to {}", deletions - 1, deletions + 19));
-  CHECK(state.size() == 21);
+  CHECK(state.at("t-0") == fmt::format("{} to {}", deletions - 1, deletions + kSegments - 1));
+  CHECK(state.size() == kSegments + 1);
 }
 
 TEST_CASE_METHOD(RollingLog, "a backup warns if segments are deleted before it can ever read them",
                  "[backup]") {
-  Fill(3);
+  Fill(kSegments);
   int64_t start = 0;
   StartRace([&](const std::string& path) {
-    if (start == 60 || !IsSegmentAt(path, start)) return;
-    Fill(3);
-    Must(rolling.DeleteRecords(0, start += 3));
+    if (start == 12 * kSegments || !IsSegmentAt(path, start)) return;
+    Fill(kSegments);
+    Must(rolling.DeleteRecords(0, start += kSegments));
   });
   Ship();
   CHECK_THAT(backup.Describe().warning, Catch::Contains("raise segment.bytes"));
@@ -142,6 +166,31 @@ TEST_CASE_METHOD(RacingLog, "an uploaded segment is not reused if events were er
   Log restored = OpenLog(OptionsFor("restored"));
   const auto erasures = Must(Must(EventStore::Open(restored, "events")).ListErasures());
   CHECK(erasures.size() == (has_secret ? 1 : 2));
+}
+
+TEST_CASE_METHOD(ShippedLog, "a backup keeps no segment open from which events may be erased",
+                 "[backup]") {
+  Append(kLarge);
+  std::optional<EventStore> events;  // a new topic, whose segments a backup opens early
+  HookedFiles files(&disk);
+  files.before_open = [&](const std::string&) {
+    if (events.has_value()) return;
+    events = Must(EventStore::Open(log, "events"));
+    Must(events->Append({{.stream = "ann", .type = "T"}, {.stream = "ben", .type = "T"}}));
+    Must(events->Append({{.stream = "cat", .type = "T", .data = "SECRET"}}));
+    Must(events->Erase({.stream = "ann"}));  // rolls the segment
+  };
+  const auto erase_first = [&, is_erased = false](absl::FunctionRef<void()> read) mutable {
+    if (!std::exchange(is_erased, true)) Must(events->Erase({.stream = "cat"}));
+    read();
+  };
+  Must(internal::BackUp({.file_system = &files,
+                         .log_directory = "log",
+                         .directory = "copy",
+                         .hold_metadata = erase_first}));
+  for (const std::string& file : disk.Files()) {
+    if (file.find("copy/") != file.npos) CHECK(disk.Contents(file).find("SECRET") == file.npos);
+  }
 }
 
 }  // namespace

@@ -370,6 +370,7 @@ TEST_CASE("a backup keeps records that pass through a temporary topic while the 
 }
 
 TEST_CASE("a backup loses no key when the topic is compacted concurrently", "[backup]") {
+  const bool is_retry = GENERATE(false, true);  // which keeps the topic's segments open
   for (int64_t call = 1, compacted = 1; compacted == call; ++call) {
     MemoryFileSystem memory;
     Log log =
@@ -382,9 +383,12 @@ TEST_CASE("a backup loses no key when the topic is compacted concurrently", "[ba
       REQUIRE(topic.Append({.key = key, .value = value}).ok());
     REQUIRE(HandleAccess::State(log)->checkpointer()->Make().ok());
     FaultFileSystem files(&memory);
+    bool must_fail = is_retry;
     files.Intercept([&](const FaultFileSystem::Call& next) {
-      if (next.number != call) return absl::OkStatus();
-      ++compacted;
+      const bool is_scan = next.name == "OpenFile" && next.path.starts_with("log/segments");
+      const bool fails = is_scan && std::exchange(must_fail, false);
+      if (next.number != call && !fails) return absl::OkStatus();
+      compacted += next.number == call ? 1 : 0;
       REQUIRE(topic.Append({.key = "a", .value = value}).ok());
       REQUIRE(topic.Compact().ok());
       return absl::OkStatus();
@@ -395,6 +399,37 @@ TEST_CASE("a backup loses no key when the topic is compacted concurrently", "[ba
         test::OpenLog({.directory = "copy", .background_thread = false, .file_system = &memory});
     REQUIRE(copy.OpenTopic("t")->Latest("a")->value.has_value());
   }
+}
+
+TEST_CASE("a backup finishes although files are deleted faster than one pass over the log",
+          "[backup]") {
+  MemoryFileSystem memory;
+  Log log = test::OpenLog({.directory = "log", .background_thread = false, .file_system = &memory});
+  const Topic table = *log.CreateTopic("table", {.cleanup_policy = CleanupPolicy::kCompact});
+  AppendBy(Route::kBulk, log, *log.CreateTopic("other"));
+  REQUIRE(table.Append({.key = "kept", .value = "v"}).ok());
+  const bool compacts = GENERATE(true, false);
+  FaultFileSystem files(&memory);
+  int changes = 0;
+  files.Intercept([&](const FaultFileSystem::Call& call) {
+    const bool reads_other = call.name == "OpenFile" && call.path.starts_with("log/segments/2-0/");
+    const bool copies = call.name == "CreateDirectory" && call.path.starts_with("copy");
+    if (!reads_other && !copies) return absl::OkStatus();
+    REQUIRE(++changes < 30);
+    if (compacts) {
+      REQUIRE(table.Append({.key = "changed", .value = "v"}).ok());
+      REQUIRE(table.Compact().ok());
+    } else {
+      AppendBy(Route::kBulk, log, *log.CreateTopic("temporary" + std::to_string(changes)));
+      if (changes > 1) REQUIRE(log.DeleteTopic("temporary" + std::to_string(changes - 1)).ok());
+    }
+    return absl::OkStatus();
+  });
+  REQUIRE(BackUp({.file_system = &files, .log_directory = "log", .directory = "copy"}).ok());
+  Log copy = test::OpenLog({.directory = "copy", .file_system = &memory});
+  CHECK(copy.OpenTopic("table")->Latest("kept")->value == "v");
+  CHECK(copy.OpenTopic("table")->Latest("changed")->value.has_value() == compacts);
+  CHECK(copy.ListTopics()->size() == (compacts ? 2 : 3));
 }
 
 TEST_CASE("a backup finishes even if old segments are deleted during every copy", "[backup]") {
