@@ -11,7 +11,8 @@ occur exactly once in the file, ignoring differences in whitespace and line brea
 
 Prints one line per row. Fails if a test fails without its mutant, a text does not occur exactly
 once, a mutant does not build (warnings are errors), or a mutant survives. A test that hangs counts
-as failed. JOBS limits the number of parallel compilers. The copy is in build-mutants/.
+as failed: it may take five times as long as without the mutant, and at least 20 s. JOBS limits the
+number of parallel compilers. The copy is in build-mutants/.
 """
 import hashlib
 import os
@@ -26,7 +27,6 @@ TREE = ROOT / "build-mutants"
 BUILD = TREE / "build"
 LOG = BUILD / "mutants.log"
 CAUGHT = BUILD / "caught.txt"  # one Mutant.digest per line
-TEST_SECONDS = 20
 
 
 class Mutant:
@@ -57,9 +57,9 @@ def build(*programs: str) -> bool:
     return run("cmake", "--build", BUILD, "--parallel", jobs, "--target", *programs)
 
 
-def passes(mutant: Mutant) -> bool:
+def passes(mutant: Mutant, seconds: float) -> bool:
     name = mutant.case.replace(",", "\\,")  # Catch2 treats a comma as "or"
-    return run("timeout", "-k", "1", str(TEST_SECONDS), BUILD / "tests" / mutant.program,
+    return run("timeout", "-k", "1", f"{seconds:.0f}", BUILD / "tests" / mutant.program,
                "-w", "NoTests", name)
 
 
@@ -80,7 +80,7 @@ def copy_tree() -> None:
             copy.unlink()
 
 
-def judge(mutant: Mutant) -> str:
+def judge(mutant: Mutant, seconds: float) -> str:
     """Applies the mutant, and returns "caught" or the reason why it was not."""
     file = TREE / mutant.path
     source = file.read_text()
@@ -92,7 +92,7 @@ def judge(mutant: Mutant) -> str:
     try:
         if not build(mutant.program):
             return "DOES NOT BUILD"
-        return "SURVIVED" if passes(mutant) else "caught"
+        return "SURVIVED" if passes(mutant, seconds) else "caught"
     finally:
         file.write_text(source)
 
@@ -117,14 +117,17 @@ def main(arguments: list[str]) -> int:
     programs = sorted({mutant.program for mutant in mutants})
     if not run("cmake", "--preset", "release") or not build(*programs):
         sys.exit(LOG.read_text())
-    for mutant in mutants:
-        if not passes(mutant):
+    limits = {}
+    for test, mutant in {mutant.test: mutant for mutant in mutants}.items():
+        began = time.monotonic()
+        if not passes(mutant, seconds=600):
             sys.exit(f"{LOG.read_text()}\nfails without its mutant: {mutant}")
+        limits[test] = max(20, 5 * (time.monotonic() - began))
 
     failures = 0
     for mutant in mutants:
         began = time.monotonic()
-        verdict = judge(mutant)
+        verdict = judge(mutant, limits[mutant.test])
         if verdict == "caught":
             with CAUGHT.open("a") as record:
                 print(mutant.digest(), file=record)

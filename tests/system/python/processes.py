@@ -83,13 +83,16 @@ class Processes(ExitStack):
         self._directory = directory
 
     def run(self, *command: str | Path, cwd: Path | None = None, stderr: int | None = None) -> Process:
+        environment = {**os.environ, "PYTHONUNBUFFERED": "1", "PYTHONUTF8": "1"}
+        if command[0] == "curl":
+            environment.pop("LD_PRELOAD", None)  # curl hangs at startup with AddressSanitizer's runtime
         process = Process(
             command,
             cwd=cwd,
             stdout=subprocess.PIPE,
             stderr=stderr,
             encoding="utf-8",
-            env={**os.environ, "PYTHONUNBUFFERED": "1", "PYTHONUTF8": "1"},
+            env=environment,
             start_new_session=True,
         )
         self.enter_context(process)

@@ -254,14 +254,15 @@ TEST_CASE("a group with kLatest reset reads added partitions from their first re
   REQUIRE(log.AlterOffsets("other", {{"t", 0, 0}}).ok());
   Consumer before = join("before");  // first commits after AlterTopic
   bool joined = false;
+  Consumer concurrent;  // a destructor inside a call of the log would not free it
   files.Intercept([&](const FaultFileSystem::Call& call) {
     if (joined || call.name != "Rename" || call.path.find("catalog") == call.path.npos) {
       return absl::OkStatus();
     }
     joined = true;
-    Consumer concurrent = join("concurrent");
+    concurrent = join("concurrent");
     REQUIRE(concurrent.Commit().ok());
-    REQUIRE(concurrent.Close().ok());  // inside a call of the log, the destructor does nothing
+    REQUIRE(concurrent.Close().ok());
     return absl::OkStatus();
   });
   REQUIRE(log.AlterTopic("t", {.partitions = 2}).ok());
