@@ -1,8 +1,9 @@
-"""Runs a broker process: the `eventlog` executable if the package has one, otherwise WebAssembly."""
+"""Runs a broker process: the package's `eventlog` executable or WebAssembly build, or else the installed CLI."""
 
 from __future__ import annotations
 
 import os
+import shutil
 import subprocess
 import sys
 from collections.abc import Iterator, Mapping
@@ -35,7 +36,7 @@ def run_broker(
 ) -> Iterator[str]:
     """Yields the broker's address. The broker exits with the block or with this process, even if that is killed."""
     pass_proxy()
-    program = os.environ.get("EVENTLOG_PROGRAM") or (_PROGRAM if _PROGRAM.exists() else None)
+    program = os.environ.get("EVENTLOG_PROGRAM") or _find_program()
     # `eventlog` exits when its stdout closes, which only Linux reports. The WebAssembly host watches its stdin.
     command = [program] if program else _wasm_host()
     command += ["serve", "--memory", f"--brokers={brokers}"]
@@ -97,6 +98,20 @@ def pass_proxy() -> None:
     for name, hosts in {"no_proxy": lower or upper, "NO_PROXY": upper or lower}.items():
         is_passed = {"127.0.0.1", "*"} & {host.strip() for host in hosts.split(",")}
         os.environ[name] = hosts if is_passed else ",".join(filter(None, (hosts, "127.0.0.1")))
+
+
+def _find_program() -> str | None:
+    """Returns None if the package has the WebAssembly broker instead."""
+    if _PROGRAM.exists():
+        return str(_PROGRAM)
+    if _PROGRAM.with_name("broker.wasm").exists():
+        return None
+    if (program := shutil.which("eventlog")) is None:
+        raise FileNotFoundError(
+            "pytest-eventlog was installed from source, so it needs the `eventlog` CLI: "
+            "add its directory to PATH, or set EVENTLOG_PROGRAM"
+        )
+    return program
 
 
 def _wasm_host() -> list[str]:

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "backup/log_opening.h"
 #include "backup/replica_state.h"
 #include "backup/source.h"
 #include "base/error.h"
@@ -26,18 +25,6 @@ std::set<SegmentId> RewrittenSegments(const LogCut& cut) {
     }
   }
   return rewritten;
-}
-
-// Returns whether the cut had a topic that the log has deleted since.
-bool RemoveDeletedTopics(const CutSource& source, LogCut* cut) {
-  const auto now = ReadMetadataFiles(source.file_system, source.log_directory);
-  if (!now.ok() || LogOpening::Of(now->checkpoint) != LogOpening::Of(cut->metadata.checkpoint)) {
-    return false;
-  }
-  const auto is_deleted = [&](int32_t id) { return FindCatalogTopic(now->catalog, id) == nullptr; };
-  std::erase_if(cut->partitions, [&](const auto& each) { return is_deleted(each.first.first); });
-  return std::erase_if(cut->metadata.catalog.topics,
-                       [&](const CatalogTopic& topic) { return is_deleted(topic.id); }) > 0;
 }
 
 }  // namespace
@@ -251,15 +238,14 @@ bool Shipper::IsBaseDue(const Streaming& streaming) const {
 // After an error, the next cut is tried.
 void Shipper::PlanNextBase(Streaming* streaming, const CutSource& source, LogCut* cut) {
   const PointHeader& point = points_->added();
-  const EndOffsets ends_of_point = EndsOfCut(*cut);
-  // The base may lack a topic that was deleted, because only later points will reference it.
-  absl::Status planned;
-  do {
-    planned = bases_.Plan(source, cut, points_->stored().number, Uploader::kMaintenance);
-  } while (!planned.ok() && RemoveDeletedTopics(source, cut));
+  const absl::Status planned =
+      bases_.Plan(source, cut, points_->stored().number, Uploader::kMaintenance);
   if (absl::IsDataLoss(planned)) report_.warning = std::string(planned.message());
   if (!planned.ok()) return;
-  if (!std::ranges::includes(ends_of_point, EndsOfCut(*cut))) return bases_.Forget({});
+  if (StateHash(cut->metadata.catalog, cut->metadata.checkpoint, EndsOfCut(*cut)) !=
+      point.state_hash) {
+    return bases_.Forget({});
+  }
   streaming->next_base = {RewrittenSegments(*cut), point.number, point.restore_bytes};
   // This base includes the deletions up to now, and so does any that replaces it.
   streaming->is_base_outdated = false;

@@ -143,7 +143,10 @@ absl::StatusOr<RemoteTopic> OpenRemoteTopic(const Client& client, const std::str
     if (remote.ok() && must_be_new) {
       return MakeError(ErrorReason::kTopicExists, fmt::format("topic {} already exists", name));
     }
-    if (remote.ok()) EVENTLOG_RETURN_IF_ERROR(CheckCompatible(remote->config, options));
+    if (remote.ok()) {
+      EVENTLOG_RETURN_IF_ERROR(internal::Annotate(CheckCompatible(remote->config, options),
+                                                  "existing topic " + std::string(name)));
+    }
     if (!absl::IsNotFound(remote.status())) return remote;
     const absl::Status created =
         CreateTopic(client,

@@ -209,7 +209,8 @@ absl::StatusOr<std::shared_ptr<TopicState>> TopicManager::OpenTopic(std::string_
   MutexLock lock(&mutex_);
   const auto topic = environment_.topics->Find(name);
   if (must_be_new || !topic.ok()) return AddTopic(name, config, uuid);
-  EVENTLOG_RETURN_IF_ERROR(CheckCompatible((*topic)->config(), options));
+  EVENTLOG_RETURN_IF_ERROR(Annotate(CheckCompatible((*topic)->config(), options),
+                                    "existing topic " + std::string(name)));
   return topic;
 }
 

@@ -303,7 +303,8 @@ absl::StatusOr<std::shared_ptr<TopicState>> RemoteOwner::OpenTopic(std::string_v
   EVENTLOG_RETURN_IF_ERROR(ConfigFromOptions(options).status());
   EVENTLOG_RETURN_IF_ERROR(engine_->RefreshTopics());
   if (auto known = engine_->topics().Find(name); known.ok() && !must_be_new) {
-    EVENTLOG_RETURN_IF_ERROR(CheckCompatible((*known)->config(), options));
+    EVENTLOG_RETURN_IF_ERROR(Annotate(CheckCompatible((*known)->config(), options),
+                                      "existing topic " + std::string(name)));
     return known;
   }
   const multiprocess::OpenTopic request = {std::string(name), options, must_be_new,

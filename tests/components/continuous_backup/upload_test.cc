@@ -231,6 +231,12 @@ TEST_CASE_METHOD(ShippedLog, "erased events are in no later point, and expire fr
   Must(events.Append({{.stream = "bob", .type = "T", .data = "kept"}}));
   Ship();
   Must(events.Append({{.stream = "ann", .type = "T", .data = "SECRET"}}));
+  const bool is_in_older_segment = GENERATE(false, true);  // than the last uploaded event
+  if (is_in_older_segment) {
+    Must(events.Append({{.stream = "cat", .type = "T"}}));
+    Must(events.Erase({.stream = "cat"}));  // rolls the segment
+    Must(events.Append({{.stream = "bob", .type = "T"}}));
+  }
   const absl::Time before = Ship();
   Must(events.Erase({.stream = "ann"}));
   Ship();

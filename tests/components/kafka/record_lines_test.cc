@@ -19,6 +19,7 @@
 #include "kafka/fixtures/fixture_loader.h"
 #include "support/catch.h"
 #include "support/environment.h"
+#include "text/hex.h"
 
 namespace eventlog::kafka {
 namespace {
@@ -302,13 +303,13 @@ TEST_CASE("IsAvroDatum accepts a complete value, and no shorter or longer data",
   for (const auto& [text, hex] : values) {
     INFO(text);
     const AvroSchema schema = *ParseAvro(text);
-    const std::string bytes = absl::HexStringToBytes(hex);
+    const std::string bytes = *text::BytesFromHex(hex);
     CHECK(IsAvroDatum(schema, bytes));
     CHECK(!IsAvroDatum(schema, bytes + '\0'));
     CHECK(!IsAvroDatum(schema, bytes.substr(0, bytes.size() - 1)));
   }
   CHECK(!IsAvroDatum(*ParseAvro(R"({"type": "array", "items": "null"})"),
-                     absl::HexStringToBytes("feffffffffffffff7f00")));
+                     *text::BytesFromHex("feffffffffffffff7f00")));
 }
 
 TEST_CASE("a fixture carries referenced schemas, and rewrites a GUID that changes", "[kafka]") {
@@ -318,7 +319,7 @@ TEST_CASE("a fixture carries referenced schemas, and rewrites a GUID that change
       nlohmann::json::parse(R"([{"name": "Money", "subject": "money", "version": 1}])");
   const auto header_of = [](const nlohmann::json& schema) {
     const std::string guid = schema.at("guid");
-    return "\x01" + absl::HexStringToBytes(absl::StrReplaceAll(guid, {{"-", ""}}));
+    return "\x01" + *text::BytesFromHex(absl::StrReplaceAll(guid, {{"-", ""}}));
   };
   const std::string header =
       header_of(RegisterRecord(broker, "Bill", "Bill", {"Money"}, references));

@@ -123,7 +123,9 @@ TEST_CASE("topic changes and deletions are visible to all processes of a shared 
   const Topic topic = Must(two.log.CreateTopic("t"));
   two.FailOverIfSuccessor();
   CheckError(two.log.CreateTopic("t").status(), ErrorReason::kTopicExists);
-  CheckError(two.log.OpenTopic("t", {.partitions = 2}).status(), ErrorReason::kConfigMismatch);
+  const absl::Status mismatch = two.log.OpenTopic("t", {.partitions = 2}).status();
+  CheckError(mismatch, ErrorReason::kConfigMismatch);
+  CHECK(mismatch.message() == "existing topic t: partitions is 1, but 2 was requested");
   CheckError(two.log.CreateTopic("a b").status(), ErrorReason::kInvalidTopicName);
   CheckError(two.log.DeleteTopic("__consumer_offsets"), ErrorReason::kReservedTopic);
   Must(two.log.AlterTopic("t", {.partitions = 2, .retention = absl::Hours(3)}));

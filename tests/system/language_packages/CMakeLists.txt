@@ -58,6 +58,8 @@ endfunction()
 eventlog_runs(has_python python3 -c "import venv, ensurepip")
 if(has_python)
   eventlog_language_test("the pytest plugin passes its tests and examples" python)
+  eventlog_client_test("the pytest plugin installs from source"
+    ${CMAKE_CURRENT_SOURCE_DIR}/python_from_source.sh ${PROJECT_SOURCE_DIR})
 endif()
 if(has_python AND has_go)
   set(fact "franz-go and kafka-python survive ten resets")

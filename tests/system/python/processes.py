@@ -26,6 +26,11 @@ LONG = 60
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
+def without_sanitizer() -> dict[str, str]:
+    """Returns the environment for curl and PostgreSQL, which hang at startup if AddressSanitizer is preloaded."""
+    return {name: value for name, value in os.environ.items() if name != "LD_PRELOAD"}
+
+
 def eventually(holds: Callable[[], object]) -> None:
     end = time.monotonic() + LONG
     while not holds():
@@ -83,16 +88,14 @@ class Processes(ExitStack):
         self._directory = directory
 
     def run(self, *command: str | Path, cwd: Path | None = None, stderr: int | None = None) -> Process:
-        environment = {**os.environ, "PYTHONUNBUFFERED": "1", "PYTHONUTF8": "1"}
-        if command[0] == "curl":
-            environment.pop("LD_PRELOAD", None)  # curl hangs at startup with AddressSanitizer's runtime
+        environment = without_sanitizer() if command[0] == "curl" else os.environ
         process = Process(
             command,
             cwd=cwd,
             stdout=subprocess.PIPE,
             stderr=stderr,
             encoding="utf-8",
-            env=environment,
+            env={**environment, "PYTHONUNBUFFERED": "1", "PYTHONUTF8": "1"},
             start_new_session=True,
         )
         self.enter_context(process)
