@@ -113,10 +113,6 @@ absl::Status PartitionTailer::RefreshOnce(const Key& first, const Key& last) {
     if (RefreshFromArena(first, last)) return absl::OkStatus();
   }
   EVENTLOG_RETURN_IF_ERROR(tail_->Refresh());
-  // A new generation means that a writer has opened the log. Close the cached files, because the
-  // directory may have been replaced by a copy of the log before that.
-  if (generation_ != tail_->generation()) files_->ForgetAll();
-  generation_ = tail_->generation();
   CloseFilesAfterCheckpoint();
   for (auto next = followed_.lower_bound(first); next != followed_.end() && next->first <= last;) {
     const auto entry = next++;
@@ -136,7 +132,8 @@ absl::Status PartitionTailer::RefreshMetadata() {
 }
 
 // The writer deletes segments after a checkpoint. Their disk space is freed only when this process
-// has closed them too.
+// has closed them too. A writer that opens the log also makes a checkpoint, and the directory may
+// have been replaced by a copy of the log before that.
 void PartitionTailer::CloseFilesAfterCheckpoint() {
   const int64_t version = metadata_->checkpoint_version();
   if (std::exchange(files_version_, version) != version) files_->ForgetAll();

@@ -126,7 +126,6 @@ class PartitionTailer final : public ExternalWriterView {
   const std::shared_ptr<inspect::LogTail> tail_;
   FileCache* const files_;
   mutable Mutex mutex_;
-  uint64_t generation_ ABSL_GUARDED_BY(mutex_) = 0;  // log generation at the last refresh
   std::map<Key, Followed> followed_ ABSL_GUARDED_BY(mutex_);
   int64_t catalog_version_ ABSL_GUARDED_BY(mutex_) = 0;     // last seen by TakeNewCatalog
   int64_t checkpoint_version_ ABSL_GUARDED_BY(mutex_) = 0;  // last seen by TakeNewCheckpoint
