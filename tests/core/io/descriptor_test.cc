@@ -83,28 +83,12 @@ TEST_CASE("output to a closed standard stream never ends up in a file being open
 TEST_CASE("a new descriptor is moved above 2 if a standard stream closes concurrently", "[io]") {
   const std::string report = ReportOfChild([]() -> std::string {
     const int null = open("/dev/null", O_RDWR);
-    constexpr int kRounds = 500;
-    std::atomic<int> begun{0};
-    std::atomic<int> closed{0};
-    std::thread closing([&] {
-      for (int round = 1; round <= kRounds; ++round) {
-        while (begun < round) std::this_thread::yield();
-        for (int i = 0; i < round % 50; ++i) static_cast<void>(begun.load());  // vary the timing
-        close(0);
-        closed = round;
-      }
+    for (int stream = 0; stream < 3; ++stream) dup2(null, stream);
+    const int event = NewDescriptor([] {
+      close(0);  // after NewDescriptor has found it open
+      return eventfd(0, EFD_CLOEXEC);
     });
-    int low = 0;
-    for (int round = 1; round <= kRounds; ++round) {
-      dup2(null, 0);
-      begun = round;
-      const int event = NewDescriptor([] { return eventfd(0, EFD_CLOEXEC); });
-      if (event < 3) ++low;
-      while (closed < round) std::this_thread::yield();
-      close(event);
-    }
-    closing.join();
-    return low == 0 ? "" : std::to_string(low) + " descriptors below 3";
+    return event >= 3 ? "" : "the descriptor is " + std::to_string(event);
   });
   CHECK(report.empty());
 }

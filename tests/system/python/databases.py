@@ -74,7 +74,8 @@ def postgres_server() -> Iterator[str]:
 
         def run(program: str, *arguments: str) -> None:
             command = [str(found[-1].with_name(program)), "-D", f"{folder}/data", *arguments]
-            subprocess.run(command, user=user, cwd=folder, env=without_sanitizer(), check=True, stdout=subprocess.DEVNULL)
+            environment = without_sanitizer()
+            subprocess.run(command, user=user, cwd=folder, env=environment, check=True, stdout=subprocess.DEVNULL)
 
         run("initdb", "--no-sync", "--username=shop", "--auth=trust", "--encoding=UTF8", "--locale=C")
         run("pg_ctl", "start", "-l", f"{folder}/output", "-o", f"-k {folder} -h '' -c fsync=off")
