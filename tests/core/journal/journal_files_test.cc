@@ -457,6 +457,12 @@ TEST_CASE("the journal shrinks back to its size limit after a burst", "[journal]
   REQUIRE(fixture.files.Open(kLogId).ok());
 }
 
+TEST_CASE("a journal file beyond the size limit receives no second group", "[journal]") {
+  FilesFixture fixture(1 << 20);
+  fixture.Write(3 << 20);
+  CHECK(fixture.Write(56));  // although it has a free block
+}
+
 TEST_CASE("a reopened journal reuses its existing files, starting with the lowest-numbered one",
           "[journal]") {
   FilesFixture fixture;
