@@ -117,6 +117,24 @@ TEST_CASE("a statement-based binlog event is an error only if it changes a captu
   CHECK(absl::IsInvalidArgument(MysqlSource(skipping)->CheckOptions()));
 }
 
+TEST_CASE("a transaction reaches the log although the same poll then finds an error") {
+  const MariaDbServer server;
+  server.RunSql("CREATE TABLE orders(id INT PRIMARY KEY)");
+  Log log = *Log::Open({.memory = true});
+  {
+    Connector connector = StartSource(log, server.options({"shop.orders"}));
+    CatchUp(connector);
+  }
+  // A poll continues after a transaction if the socket has more data. The server sends the long
+  // statement while the source is converting the many rows.
+  server.RunSql(
+      "INSERT INTO orders SELECT seq FROM seq_1_to_5000; SET binlog_format = STATEMENT;"
+      "DELETE FROM orders WHERE id < LENGTH('" +
+      std::string(100'000, '.') + "')");
+  AwaitError(StartSource(log, server.options({"shop.orders"})), "contains an SQL statement");
+  CHECK(Changes(log, "shop.orders").size() == 5000);
+}
+
 TEST_CASE("the MariaDB source reports a binlog incident and can skip past it") {
   const MariaDbServer server(
       {"--max-binlog-stmt-cache-size=4096", "--binlog-stmt-cache-size=4096"});

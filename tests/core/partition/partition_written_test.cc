@@ -52,5 +52,28 @@ TEST_CASE("a visible record stays readable while a guest learns of the new owner
   }
 }
 
+TEST_CASE("a guest reads the records of a rolled segment from its file", "[partition]") {
+  // An erasure or a compaction rewrites that file, but not the guest's copy of the records.
+  PartitionFixture fixture;
+  const auto owner = fixture.Make(0);
+  REQUIRE(fixture.Append(owner, {"rolled"}).ok());
+  REQUIRE(owner->BeginSegment().ok());
+  REQUIRE(fixture.Append(owner, {"in the tail"}).ok());
+  const auto guest = fixture.Make(0);
+  WrittenPartition written = {.leader_epoch = 1, .end_offset = 2};
+  for (const auto* const frame : fixture.Frames(0)) written.frames.push_back(*frame);
+  guest->PublishWritten(written);  // both records are now in one batch of the guest's tail
+
+  for (const auto& segment : owner->segments()) {
+    written.segments.push_back({segment->name(), segment->next_offset(), segment->end_position()});
+  }
+  guest->PublishWritten(written);
+  internal::FetchCursor cursor;
+  std::vector<internal::StoredBatch> batches;
+  REQUIRE(guest->Read(0, 1 << 20, &cursor, &batches).ok());
+  CHECK_FALSE(batches.at(0).stored.empty());
+  CHECK(PartitionFixture::Read(guest.get()) == std::vector<std::string>{"rolled", "in the tail"});
+}
+
 }  // namespace
 }  // namespace eventlog::test

@@ -3,7 +3,7 @@ list(APPEND EVENTLOG_EXTRA_TESTS system/platforms/windows)
 # These test the POSIX layer, or need it throughout.
 set(EVENTLOG_EXCLUDED_TESTS
   absolute_path_test.cc closed_streams_test.cc concurrent_backup_test.cc
-  descriptor_test.cc directory_lock_test.cc
+  descriptor_test.cc directory_lock_test.cc liveness_mark_test.cc
   directory_test.cc failover_test.cc
   file_size_limit_test.cc file_watch_test.cc fork_guard_test.cc
   network_file_system_test.cc posix_file_system_test.cc posix_files_of_test.cc
