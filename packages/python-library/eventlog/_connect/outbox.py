@@ -131,7 +131,10 @@ class Outbox(Connector):
             self._wait_until(lambda: not self._table.has_backlog(connection, last_id), timeout)
 
     def close(self) -> None:
-        """Ends the relay after its current batch. Another process then takes over. `append` raises `Closed`."""
+        """Ends the relay after its current batch. Another process then takes over. `append` raises `Closed`.
+
+        Rows that are not relayed yet stay in the table for the next relay. To relay them first, call `catch_up`.
+        """
         with suppress(ValueError):
             self._log.pending_jobs.remove(self._find_job)
         super().close()
