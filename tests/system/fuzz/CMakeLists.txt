@@ -31,9 +31,11 @@ set(corpus backup_seeds.cc corpus.cc seeds.cc shared_seeds.cc)
 set(components eventlog_continuous_backup eventlog_event_store)
 if(EVENTLOG_BUILD_KAFKA)
   list(APPEND targets avro_schema.cc http_request.cc json_schema.cc kafka_batch.cc kafka_session.cc
-    kafka_state.cc protobuf_schema.cc record_lines.cc event_line.cc)
+    kafka_state.cc protobuf_schema.cc record_lines.cc event_line.cc short_text.cc)
   # The fuzzers are built without the CLI.
-  list(APPEND shared ${PROJECT_SOURCE_DIR}/src/components/cli/event_json.cc)
+  foreach(source duration_arg.cc event_json.cc offset_arg.cc)
+    list(APPEND shared ${PROJECT_SOURCE_DIR}/src/components/cli/${source})
+  endforeach()
   list(APPEND corpus kafka_seeds.cc)
   set_property(SOURCE corpus.cc APPEND PROPERTY COMPILE_DEFINITIONS EVENTLOG_FUZZ_KAFKA)
   list(APPEND components eventlog_kafka eventlog_net eventlog_text)
@@ -71,12 +73,14 @@ target_include_directories(eventlog_fuzz PUBLIC
 target_link_libraries(eventlog_fuzz PUBLIC
   ${components} eventlog_replication eventlog_testing eventlog eventlog_compile
   eventlog_fmt eventlog_xxhash)
+add_custom_target(fuzzers)
 foreach(source IN LISTS targets)
   cmake_path(GET source STEM target)
   add_executable(fuzz_${target} ${source})
   set_target_properties(fuzz_${target} PROPERTIES OUTPUT_NAME ${target})
-  target_link_libraries(fuzz_${target} PRIVATE eventlog_fuzz)
+  target_link_libraries(fuzz_${target} PRIVATE eventlog_test_paths eventlog_fuzz)
   target_link_options(fuzz_${target} PRIVATE -fsanitize=fuzzer)
+  add_dependencies(fuzzers fuzz_${target})
 endforeach()
 
 add_executable(fuzz_corpus write_corpus.cc ${corpus})

@@ -68,7 +68,7 @@ fuzz() {
   esac
   need_base
   need clang-14 libclang-rt-14-dev
-  build_preset fuzz
+  build_preset fuzz fuzzers fuzz_corpus
   build-fuzz/fuzz/fuzz_corpus build-fuzz/corpus
   for target in "$@"; do
     [ -d "build-fuzz/corpus/$target" ] && continue

@@ -2,7 +2,10 @@
 #include <string>
 #include <utility>
 
+#include "continuous_backup/object_format.h"
 #include "core/format/fixtures.h"
+#include "format/file_names.h"
+#include "format/replica_status.h"
 #include "kafka/protocol/admin_messages.h"
 #include "kafka/protocol/batch.h"
 #include "kafka/protocol/cluster_messages.h"
@@ -222,6 +225,28 @@ void AddProtobufSeeds(Corpus* schemas) {
   (*schemas)["seed-cut-descriptor"] = descriptor.substr(0, 20);
 }
 
+void AddShortTexts(Corpus* texts) {
+  const std::vector<std::string> seeds = {internal::JournalPath("", 7),
+                                          internal::ArenaPath("", 1),
+                                          internal::PartitionDirectory("", 3, 12),
+                                          internal::SegmentPath("", 100),
+                                          internal::SegmentPath("", {100, 200, 2}),
+                                          internal::PointName(5),
+                                          ToText(internal::ReplicaStatus{true, "10.0.0.1:7000"}),
+                                          "2026-11-21T16:08:00.25+01:00",
+                                          "@1700000000000",
+                                          "1.5d",
+                                          "1h30m",
+                                          "[::1]:9092",
+                                          "Basic bmFtZTpwYXNzd29yZA==",
+                                          "invalid"};
+  for (const std::string& seed : seeds) {
+    const bool is_path = seed.starts_with('/');
+    (*texts)["seed-" + std::to_string(texts->size())] =
+        is_path ? seed.substr(seed.rfind('/') + 1) : seed;
+  }
+}
+
 void AddEventSeeds(Corpus* lines) {
   (*lines)["seed-event"] =
       R"({"position":1,"time":7,"stream":"s","type":"T","tags":[{"base64":"/w=="}],"data":{"a":1},)"
@@ -262,6 +287,7 @@ void AddKafkaSeeds(std::map<std::string, Corpus>* corpora) {
   AddProtobufSeeds(&(*corpora)["protobuf_schema"]);
   AddLineSeeds(&(*corpora)["record_lines"]);
   AddEventSeeds(&(*corpora)["event_line"]);
+  AddShortTexts(&(*corpora)["short_text"]);
 
   Corpus& sessions = (*corpora)["kafka_session"];
   sessions["seed-nothing"] = "";

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "eventlog/status_macros.h"
+#include "format/transactions.h"
 #include "kafka/security/acls.h"
 #include "kafka/security/users.h"
 #include "kafka/transactions/transactional_id.h"
@@ -17,7 +18,10 @@ namespace {
 absl::StatusOr<std::string> Recode(uint8_t kind, std::string_view bytes) {
   switch (kind % 4) {
     case 0: {
+      const absl::Status ends = internal::DecodeTransactionEnds(bytes).status();  // for backups
+      EVENTLOG_ASSERT(ends.ok() || IsDecodeError(ends));
       EVENTLOG_ASSIGN_OR_RETURN(const auto id, kafka::TransactionalId::Decode(bytes));
+      EVENTLOG_ASSERT(ends.ok());
       return id.Encode();
     }
     case 1: {
