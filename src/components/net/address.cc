@@ -39,13 +39,14 @@ absl::StatusOr<Address> ParseAddress(std::string_view text) {
   const std::size_t colon = text.rfind(':');
   const std::string_view port = text.substr(colon == std::string_view::npos ? 0 : colon + 1);
   const auto parsed = std::from_chars(port.data(), port.data() + port.size(), address.port);
-  if (colon == std::string_view::npos || colon == 0 || parsed.ec != std::errc() ||
+  std::string_view host = text.substr(0, colon);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  const bool is_host_valid = !host.empty() && host.find_first_of("[]") == std::string_view::npos;
+  if (colon == std::string_view::npos || !is_host_valid || parsed.ec != std::errc() ||
       parsed.ptr != port.data() + port.size()) {
     return internal::MakeError(ErrorReason::kInvalidOption,
                                fmt::format("invalid address '{}': expected host:port", text));
   }
-  std::string_view host = text.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   address.host = host;
   return address;
 }
