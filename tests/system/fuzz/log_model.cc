@@ -100,9 +100,11 @@ void LogModel::ForgetTopic(const std::string& name) {
   }
 }
 
-// Groups with offsets in the topic get a committed offset of 0 in each added partition.
-void LogModel::BeginPartitions(const std::string& name, std::size_t first, std::size_t end) {
-  std::set<std::string> groups;
+// Groups that read the topic or have offsets in it get the offset 0 in each added partition.
+void LogModel::BeginPartitions(const Change& change, std::size_t first) {
+  const std::string& name = change.topic;
+  const std::size_t end = change.after->partitions.size();
+  std::set<std::string> groups = change.readers;
   for (const auto& [key, possible] : commits_) {
     if (key.second.first == name && possible.back().has_value()) groups.insert(key.first);
   }
@@ -143,7 +145,7 @@ void LogModel::End(const std::vector<RecordMetadata>& metadata) {
   if (!change.topic.empty()) {
     if (change.after.has_value()) {
       ModelTopic& topic = topics_[change.topic];
-      BeginPartitions(change.topic, topic.partitions.size(), change.after->partitions.size());
+      BeginPartitions(change, topic.partitions.size());
       topic = *change.after;
     } else {
       ForgetTopic(change.topic);

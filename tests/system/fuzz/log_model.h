@@ -66,6 +66,7 @@ struct Change {
   std::optional<std::pair<PartitionKey, int64_t>> log_start;
   std::string topic;                // the topic that is created, altered or deleted
   std::optional<ModelTopic> after;  // its new state; nullopt if it is deleted
+  std::set<std::string> readers;    // the groups that have an open consumer of that topic
   std::string group;                // the group that commits
   bool with_epochs = false;         // the commits have leader epochs, which reveal truncation
   std::map<PartitionKey, std::optional<int64_t>> commits;
@@ -126,7 +127,7 @@ class LogModel {
   ModelPartition& Mutable(const PartitionKey& place);
   void Append(const PartitionKey& place, ModelRecord record, const RecordMetadata& metadata);
   void Commit(const CommitKey& key, std::optional<int64_t> offset, bool disk, bool with_epoch);
-  void BeginPartitions(const std::string& name, std::size_t first, std::size_t end);
+  void BeginPartitions(const Change& change, std::size_t first);
   void ForgetTopic(const std::string& name);
   bool AnyDisk(const std::vector<std::pair<PartitionKey, ModelRecord>>& records) const;
   void VerifyTopics(const FoundLog& found, Loss loss);

@@ -384,7 +384,12 @@ void LogSession::AlterTopic() {
   if (was_disk || topic.disk) {
     for (ModelPartition& partition : topic.partitions) partition.durable_end = partition.end();
   }
-  model_.Begin({.topic = name, .after = std::move(topic)});
+  Change change = {.topic = name, .after = std::move(topic)};
+  for (const Reader& reader : readers_) {
+    const bool reads = std::count(reader.topics.begin(), reader.topics.end(), name) > 0;
+    if (reads && !reader.group.empty()) change.readers.insert(reader.group);
+  }
+  model_.Begin(std::move(change));
   if (Acknowledged(log_.AlterTopic(name, options))) model_.End({});
 }
 
