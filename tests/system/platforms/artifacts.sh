@@ -2,8 +2,9 @@
 # artifacts.sh <suite> <folder>: on a fresh Debian of this suite, uses the SDK and the package
 # eventlog-full that `./dev release` has written to the folder.
 set -euo pipefail
-suite=$1
 . "$(dirname "${BASH_SOURCE[0]}")/fresh_debian.sh"
+make_system "$1"
+trap remove_system EXIT
 cp "$2"/eventlog-sdk-*-"$(uname -m)".tar.gz "$2"/eventlog-full_*.deb "$root/root"
 
 in_system bash -euo pipefail <<'END'

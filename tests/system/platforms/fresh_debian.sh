@@ -1,12 +1,20 @@
 # shellcheck shell=bash
-# Sourced with `suite` set, such as trixie: bootstraps a fresh Debian in `root`, which is removed at
-# exit. Needs root, debootstrap and a Debian mirror.
-root=$(mktemp -d "/var/tmp/eventlog-$suite.XXXXXX")
-trap 'rm -rf --one-file-system "$root"' EXIT
-chmod 755 "$root"  # other users read this system's files too
-echo "$suite: making a fresh system"
-debootstrap --variant=minbase "$suite" "$root" >"$root.log" || { tail "$root.log" >&2 && exit 1; }
-rm "$root.log"
+# Sourced by the checks that run on a fresh Debian. Needs root, debootstrap and a Debian mirror.
+
+# make_system <suite>: bootstraps a Debian, such as trixie, and sets `root` to its directory.
+make_system() {
+  root=$(mktemp -d "/var/tmp/eventlog-$1.XXXXXX")
+  chmod 755 "$root"  # other users read this system's files too
+  echo "$1: making a fresh system"
+  debootstrap --variant=minbase "$1" "$root" >"$root.log" ||
+    { tail "$root.log" >&2 && remove_system && exit 1; }
+  rm "$root.log"
+  # The system uses the host's network, so it needs the certificates of the host's proxy, if any.
+  local certificates=/usr/local/share/ca-certificates
+  [ ! -d $certificates ] || cp -rL $certificates "$root$certificates"
+}
+
+remove_system() { rm -rf --one-file-system "$root"; }
 
 # Runs a command in its own namespaces, so that its mounts and processes end with it.
 in_system() {
