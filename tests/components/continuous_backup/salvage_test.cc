@@ -63,7 +63,7 @@ TEST_CASE_METHOD(DamagedStore,
   CheckFails(Restore().status(), absl::StatusCode::kDataLoss, "--salvage");
   Salvage();
   CHECK_THAT(warnings, Catch::Contains(chunk.substr(chunk.find("chunks"))));
-  CHECK_THAT(losses, Catch::Matches(R"(clicks-0:\d+\.\.\d+ )"));
+  CHECK_THAT(losses, Catch::Matchers::Matches(R"(clicks-0:\d+\.\.\d+ )"));
 }
 
 TEST_CASE_METHOD(DamagedStore,
@@ -121,7 +121,7 @@ TEST_CASE_METHOD(DamagedStore, "a salvage skips a lost part of a large point", "
   disk.Delete(LargestObject("chunks"));
   CheckFails(CheckStore({.store = store}).status(), absl::StatusCode::kDataLoss, "is missing");
   Salvage();
-  CHECK_THAT(losses, Catch::Matches(R"(orders-0:\d+\.\.\d+ )"));
+  CHECK_THAT(losses, Catch::Matchers::Matches(R"(orders-0:\d+\.\.\d+ )"));
 }
 
 TEST_CASE_METHOD(DamagedStore, "a salvage reports exactly what random damage has lost",

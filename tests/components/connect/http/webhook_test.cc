@@ -70,7 +70,7 @@ TEST_CASE("a webhook has the record's value, ID, key and trace context", "[webho
   CHECK(headers["eventlog-key"] == "a%20b%0A");
   CHECK(headers["traceparent"] == "00-1");
   CHECK_FALSE(headers.contains("tracestate"));
-  CHECK_THAT(headers["webhook-signature"], Catch::Matches("v1,\\S{44} v1,\\S{44}"));
+  CHECK_THAT(headers["webhook-signature"], Catch::Matchers::Matches("v1,\\S{44} v1,\\S{44}"));
   CHECK(requests[1].headers["content-length"] == "0");
   CHECK(requests[2].body == "null");
   CHECK(requests[1].headers["webhook-id"] != requests[2].headers["webhook-id"]);
