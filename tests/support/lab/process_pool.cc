@@ -33,6 +33,7 @@ std::string ProcessPool::Run(int failovers) {
     absl::SleepFor(absl::Microseconds(rng_.Below(20'000)));
     const std::vector<std::size_t> ended = Disturb();
     AwaitSteps();  // so that an existing guest takes over, not a new process
+    if (!wrong_.empty()) break;
     for (const std::size_t slot : ended) Start(slot);
     AwaitSteps();
   }
@@ -93,9 +94,7 @@ void ProcessPool::Kill(std::size_t slot) {
 
 void ProcessPool::LetClose(std::size_t slot) {
   (*slots_)[slot].leaves.store(true);
-  int status = 0;
-  waitpid(std::exchange(children_[slot], 0), &status, 0);
-  if (status != 0) NoteEnd(slot, status);
+  AwaitStep(slot, INT64_MAX);  // ends when the process exits
 }
 
 void ProcessPool::AwaitSteps() {
@@ -119,7 +118,7 @@ void ProcessPool::AwaitStep(std::size_t slot, int64_t step) {
     int status = 0;
     if (waitpid(children_[slot], &status, WNOHANG) <= 0) continue;
     children_[slot] = 0;
-    NoteEnd(slot, status);
+    if (status != 0 || !(*slots_)[slot].leaves.load()) NoteEnd(slot, status);
   }
   for (PoolSlot& each : *slots_) each.pauses.store(false);
 }
