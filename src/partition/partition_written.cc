@@ -104,10 +104,7 @@ void Partition::FollowSegments(const WrittenPartition& written) {
   // with kBelowLogStart.
   SetLogStart(std::min(written.log_start_offset, high_watermark()));
   transactions_.Restart(written.transactions);
-  segments_.Follow(written.segments);
-  if (written.recovered_upto.has_value()) {  // recovery may have truncated and rewritten a file
-    for (const auto& segment : segments()) segment->DropLocator();
-  }
+  segments_.Follow(written.segments, written.recovered_upto.has_value());
 }
 
 // Adds the records that are in no segment to the tail, and the keys of all new records to the key

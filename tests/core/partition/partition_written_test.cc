@@ -75,5 +75,25 @@ TEST_CASE("a guest reads the records of a rolled segment from its file", "[parti
   CHECK(PartitionFixture::Read(guest.get()) == std::vector<std::string>{"rolled", "in the tail"});
 }
 
+TEST_CASE("a guest returns no cached record that a recovery has replaced", "[partition]") {
+  PartitionFixture fixture;
+  const auto guest = fixture.Make(0);
+  int32_t leader_epoch = 0;
+  for (const std::string value : {"old", "new"}) {
+    const auto owner = fixture.Make(0, {}, {}, ++leader_epoch);
+    REQUIRE(fixture.Append(owner, {value}).ok());
+    REQUIRE(owner->SealAll().ok());
+    const auto segment = owner->segments().at(0);
+    guest->PublishWritten({.segments = {{segment->name(), 1, segment->end_position()}},
+                           .leader_epoch = leader_epoch,
+                           .end_offset = 1,
+                           .recovered_upto = 0});
+    for (int read = 0; read < 3; ++read) {
+      CHECK(PartitionFixture::Read(guest.get()) == std::vector{value});
+    }
+    REQUIRE(segment->Remove().ok());
+  }
+}
+
 }  // namespace
 }  // namespace eventlog::test
