@@ -6,14 +6,13 @@
 #include "base/error.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
-#include "format/segment_header.h"
 #include "io/durable_file.h"
 #include "segment/batch_reader.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr int64_t kRebuildBytes = 1 << 20;  // size of each read
+constexpr int64_t kIndexScanBytes = 1 << 20;  // size of each read
 
 absl::StatusOr<std::vector<IndexEntry>> LoadEntries(FileSystem* file_system,
                                                     const std::string& path,
@@ -37,6 +36,8 @@ absl::StatusOr<std::vector<IndexEntry>> LoadEntries(FileSystem* file_system,
 void SegmentIndex::Add(const BatchHeader& header, int64_t position) {
   max_timestamp_ms_ = std::max(max_timestamp_ms_, header.max_timestamp_ms);
   newest_offset_ = header.base_offset;
+  next_offset_ = header.next_offset();
+  end_position_ = position + header.batch_bytes();
   if (indexed_to_ < 0) indexed_to_ = position;  // the first batch needs no index entry
   if (position - indexed_to_ < kIntervalBytes) return;
   indexed_to_ = position;
@@ -105,39 +106,35 @@ absl::StatusOr<SegmentIndex> SegmentIndex::Load(FileSystem* file_system,
   if (index.times_.empty()) {
     return MakeError(ErrorReason::kCorruptData, "the time index has no entry for the last batch");
   }
+  index.end_position_ = segment_bytes;
   index.indexed_to_ = index.offsets_.empty() ? kSegmentHeaderBytes : index.offsets_.back().value;
   index.newest_offset_ = index.times_.back().value;
   index.max_timestamp_ms_ = index.times_.back().key;
   return index;
 }
 
-absl::StatusOr<SegmentIndex> SegmentIndex::Rebuild(File* file, const std::string& path,
-                                                   uint64_t identity_seed,
-                                                   const SegmentName& segment, int64_t limit) {
-  SegmentIndex index(segment);
-  int64_t position = kSegmentHeaderBytes;
-  int64_t next_offset = segment.base_offset;
+absl::Status SegmentIndex::Scan(File* file, const std::string& path, uint64_t identity_seed,
+                                int64_t limit) {
   std::vector<StoredBatch> batches;
-  while (position < limit) {
+  while (end_position_ < limit) {
     batches.clear();
-    const absl::Status status =
-        ReadBatches(file, path, identity_seed, {position, limit, kRebuildBytes, false}, &batches);
+    const absl::Status status = ReadBatches(
+        file, path, identity_seed, {end_position_, limit, kIndexScanBytes, false}, &batches);
     // Out-of-order batches count as corruption too, because index entries must increase.
-    if (IsDamage(status) || (status.ok() && batches.front().header.base_offset < next_offset)) {
+    if (IsDamage(status) || (status.ok() && batches.front().header.base_offset < next_offset_)) {
       // Corrupt records may have any timestamp. Use the maximum, so that a search by timestamp does
       // not skip this segment and reports the corruption.
-      index.max_timestamp_ms_ = INT64_MAX;
+      max_timestamp_ms_ = INT64_MAX;
       EVENTLOG_ASSIGN_OR_RETURN(
-          position, FindNextBatch(file, identity_seed, position + 1, limit, next_offset));
-      if (position < 0) break;
+          const int64_t found,
+          FindNextBatch(file, identity_seed, end_position_ + 1, limit, next_offset_));
+      end_position_ = found < 0 ? limit : found;
       continue;
     }
     EVENTLOG_RETURN_IF_ERROR(status);
-    for (const StoredBatch& batch : batches) index.Add(batch.header, batch.position);
-    position = batches.back().position + batches.back().header.batch_bytes();
-    next_offset = batches.back().header.next_offset();
+    for (const StoredBatch& batch : batches) Add(batch.header, batch.position);
   }
-  return index;
+  return absl::OkStatus();
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -13,6 +13,7 @@
 #include "format/file_names.h"
 #include "format/index_file.h"
 #include "format/record_batch.h"
+#include "format/segment_header.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -21,7 +22,8 @@ class SegmentIndex {
   // An entry is added for about every kIntervalBytes of batches.
   static constexpr int64_t kIntervalBytes = 16 << 10;
 
-  explicit SegmentIndex(const SegmentName& segment) : segment_(segment) {}
+  explicit SegmentIndex(const SegmentName& segment)
+      : segment_(segment), next_offset_(segment.base_offset) {}
 
   // Adds the batch at `position`. Must be called in file order.
   void Add(const BatchHeader& header, int64_t position);
@@ -36,6 +38,8 @@ class SegmentIndex {
   // earlier timestamps.
   int64_t FindTimestamp(int64_t timestamp_ms) const;
   int64_t max_timestamp_ms() const { return max_timestamp_ms_; }
+  // The index covers the data file up to this position.
+  int64_t end_position() const { return end_position_; }
 
   // Writes both index files for a data file of `segment_bytes`. Replaces older ones.
   absl::Status Save(FileSystem* file_system, const std::string& partition_directory,
@@ -45,15 +49,14 @@ class SegmentIndex {
                                            const std::string& partition_directory,
                                            const SegmentName& segment, int64_t segment_bytes,
                                            uint64_t identity_seed);
-  // Builds the index by scanning the data file's batches up to `limit`. Skips corrupt ranges
-  // without an error. Corrupt records may have any timestamp, so max_timestamp_ms() is then
-  // INT64_MAX.
-  static absl::StatusOr<SegmentIndex> Rebuild(File* file, const std::string& path,
-                                              uint64_t identity_seed, const SegmentName& segment,
-                                              int64_t limit);
+  // Adds the data file's batches from end_position() up to `limit`. Skips corrupt ranges without an
+  // error. Corrupt records may have any timestamp, so max_timestamp_ms() is then INT64_MAX.
+  absl::Status Scan(File* file, const std::string& path, uint64_t identity_seed, int64_t limit);
 
  private:
   SegmentName segment_;
+  int64_t end_position_ = kSegmentHeaderBytes;
+  int64_t next_offset_;        // no later batch may start below it
   int64_t indexed_to_ = -1;    // position of the last indexed batch, or of the first batch
   int64_t newest_offset_ = 0;  // the newest batch's base offset
   int64_t max_timestamp_ms_ = INT64_MIN;

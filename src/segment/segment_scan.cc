@@ -11,7 +11,11 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr int64_t kScanBytes = 1 << 20;  // size of each read
+// Reads grow with the data found. A reader that follows another process scans a few new batches at
+// a time, and must not read the preallocated space after them each time.
+int64_t NextReadBytes(int64_t scanned_bytes) {
+  return std::clamp<int64_t>(scanned_bytes, 8 << 10, 1 << 20);
+}
 
 // Whether the header-sized range at `position` is all zeros, meaning that it was never written.
 absl::StatusOr<bool> IsUnwritten(File* file, int64_t position) {
@@ -58,9 +62,10 @@ absl::StatusOr<ScanResult> ScanSegment(File* file, const std::string& path, uint
   std::vector<StoredBatch> batches;
   while (result.end_position < size) {
     batches.clear();
+    const int64_t read_bytes = NextReadBytes(result.end_position - position);
     const absl::Status status = ReadBatches(
         file, path, identity_seed,
-        {result.end_position, size, kScanBytes, needs_records && visit != nullptr}, &batches);
+        {result.end_position, size, read_bytes, needs_records && visit != nullptr}, &batches);
     if (IsDamage(status)) {
       EVENTLOG_ASSIGN_OR_RETURN(const bool unwritten, IsUnwritten(file, result.end_position));
       if (unwritten) return result;

@@ -1,6 +1,7 @@
 #include "segment/segment_index.h"
 
 #include "core/segment/segment_fixture.h"
+#include "eventlog/status_macros.h"
 #include "support/catch.h"
 
 namespace eventlog::test {
@@ -22,6 +23,12 @@ SegmentIndex MakeIndex(int batches, F timestamp_ms) {
     header.max_timestamp_ms = timestamp_ms(i);
     index.Add(header, kSegmentHeaderBytes + 1000 * i);
   }
+  return index;
+}
+
+absl::StatusOr<SegmentIndex> Rebuild(File* file, uint64_t identity_seed, int64_t end) {
+  SegmentIndex index(0);
+  EVENTLOG_RETURN_IF_ERROR(index.Scan(file, "f", identity_seed, end));
   return index;
 }
 
@@ -120,7 +127,7 @@ TEST_CASE("a rebuilt SegmentIndex equals one that was built incrementally", "[se
   for (std::size_t i = 0; i < batches.size(); ++i) {
     built.Add(batches[i].header, Positions(batches)[i]);
   }
-  const auto rebuilt = SegmentIndex::Rebuild(fixture.OpenFile().get(), "f", fixture.seed, 0, end);
+  const auto rebuilt = Rebuild(fixture.OpenFile().get(), fixture.seed, end);
   REQUIRE(rebuilt.ok());
   CHECK(rebuilt->max_timestamp_ms() == built.max_timestamp_ms());
   for (int64_t offset = 0; offset < 2100; ++offset) {
@@ -130,14 +137,14 @@ TEST_CASE("a rebuilt SegmentIndex equals one that was built incrementally", "[se
   REQUIRE(built.FindOffset(2099, 1) > end - 2 * SegmentIndex::kIntervalBytes);
 }
 
-TEST_CASE("SegmentIndex::Rebuild skips corrupt batches and continues after them", "[segment]") {
+TEST_CASE("SegmentIndex::Scan skips corrupt batches and continues after them", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(300, 7, 40);
   const auto positions = Positions(batches);
   const int64_t end = fixture.WriteFile(batches);
   fixture.Flip(fixture.path, positions[100] + 8);
   fixture.Flip(fixture.path, positions[200] + 100);
-  const auto rebuilt = SegmentIndex::Rebuild(fixture.OpenFile().get(), "f", fixture.seed, 0, end);
+  const auto rebuilt = Rebuild(fixture.OpenFile().get(), fixture.seed, end);
   REQUIRE(rebuilt.ok());
   // The corrupt batch may contain any timestamp, so no lookup may skip it.
   CHECK(rebuilt->max_timestamp_ms() == INT64_MAX);
@@ -148,18 +155,18 @@ TEST_CASE("SegmentIndex::Rebuild skips corrupt batches and continues after them"
   }
 }
 
-TEST_CASE("SegmentIndex::Rebuild treats a batch with overlapping offsets as corrupt", "[segment]") {
+TEST_CASE("SegmentIndex::Scan treats a batch with overlapping offsets as corrupt", "[segment]") {
   SegmentFixture fixture;
   const std::vector<SealedBatch> batches = {MakeCountedBatch(TestIdentity(), 0, 10),
                                             MakeCountedBatch(TestIdentity(), 5, 10),
                                             MakeCountedBatch(TestIdentity(), 10, 10)};
   const int64_t end = fixture.WriteFile(batches);
   const auto file = fixture.OpenFile();
-  const auto rebuilt = SegmentIndex::Rebuild(file.get(), "f", fixture.seed, 0, end);
+  const auto rebuilt = Rebuild(file.get(), fixture.seed, end);
   REQUIRE(rebuilt.ok());
   CHECK(rebuilt->max_timestamp_ms() == INT64_MAX);
   fixture.disk.FailAll("ReadAt", FaultFileSystem::Fault::kIoError);
-  CHECK(absl::IsInternal(SegmentIndex::Rebuild(file.get(), "f", fixture.seed, 0, end).status()));
+  CHECK(absl::IsInternal(Rebuild(file.get(), fixture.seed, end).status()));
 }
 
 }  // namespace

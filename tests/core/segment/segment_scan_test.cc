@@ -76,7 +76,8 @@ TEST_CASE("ScanSegment fetches many batches with one read call", "[segment]") {
       ScanSegment(file.get(), "f", fixture.seed, kSegmentHeaderBytes, 0, kMaxEpoch, false);
   REQUIRE(result.ok());
   CHECK(result->end_position == end);
-  CHECK(fixture.disk.Count("ReadAt") <= 1 + end / (1 << 20) + 1);
+  constexpr int64_t kGrowingReads = 8;  // from 8 KiB to 1 MiB
+  CHECK(fixture.disk.Count("ReadAt") <= kGrowingReads + end / (1 << 20) + 1);
 }
 
 TEST_CASE("ScanSegment starts at the given position", "[segment]") {

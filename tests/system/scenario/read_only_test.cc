@@ -419,5 +419,42 @@ TEST_CASE("a read-only log reads only the new records of an arena chunk", "[scen
   CHECK(ReadTopic(&reader, "t") == std::vector<std::string>(9, value));
 }
 
+TEST_CASE("a reader that keeps up with the writer reads only the new part of a large segment",
+          "[scenario][once]") {
+  Place place(World::kDirectory);
+  Log log = OpenLog(place.options());
+  const auto topic = log.OpenTopic("t", {.batch_bytes = 4096});
+  const std::string value(1000, 'v');
+  const auto append = [&](std::size_t count, absl::Time timestamp) {
+    const std::vector<ProducerRecord> records(count, {.value = value, .timestamp = timestamp});
+    REQUIRE(topic->AppendAll(records).ok());
+  };
+  const absl::Time start = absl::FromUnixMillis(absl::ToUnixMillis(absl::Now()));
+  for (int i = 0; i < 20; ++i) append(500, start);
+
+  ReadCounter counter(FileSystem::Posix());
+  LogOptions options = place.options();
+  options.open_mode = OpenMode::kReadOnly;
+  options.background_thread = false;
+  options.file_system = &counter;
+  Log reader = OpenLog(std::move(options));
+  auto consumer = reader.NewConsumer({.topics = {"t"}});
+  REQUIRE(Next(&*consumer, 10'000).size() == 10'000);
+  int64_t round = 0;
+  const auto follow = [&] {
+    const absl::Time time = start + absl::Milliseconds(++round);
+    append(10, time);
+    REQUIRE(Next(&*consumer, 10).size() == 10);
+    REQUIRE(consumer->Seek(OffsetSpec::ForTimestamp(time)).ok());
+    REQUIRE(Next(&*consumer, 10).size() == 10);
+  };
+  follow();  // builds the index
+  constexpr int kRounds = 50;
+  const Reads reads = counter.During([&] {
+    for (int i = 0; i < kRounds; ++i) follow();
+  });
+  CHECK(reads.bytes / kRounds < 500'000);
+}
+
 }  // namespace
 }  // namespace eventlog::test
