@@ -423,10 +423,11 @@ TEST_CASE("a reader that keeps up with the writer reads only the new part of a l
           "[scenario][once]") {
   Place place(World::kDirectory);
   Log log = OpenLog(place.options());
-  const auto topic = log.OpenTopic("t", {.batch_bytes = 4096});
+  const auto topic = log.OpenTopic("t", {.batch_bytes = 4096, .key_index = true});
   const std::string value(1000, 'v');
   const auto append = [&](std::size_t count, absl::Time timestamp) {
-    const std::vector<ProducerRecord> records(count, {.value = value, .timestamp = timestamp});
+    const std::vector<ProducerRecord> records(count,
+                                              {.key = "k", .value = value, .timestamp = timestamp});
     REQUIRE(topic->AppendAll(records).ok());
   };
   const absl::Time start = absl::FromUnixMillis(absl::ToUnixMillis(absl::Now()));
@@ -440,6 +441,7 @@ TEST_CASE("a reader that keeps up with the writer reads only the new part of a l
   Log reader = OpenLog(std::move(options));
   auto consumer = reader.NewConsumer({.topics = {"t"}});
   REQUIRE(Next(&*consumer, 10'000).size() == 10'000);
+  const Topic followed = *reader.OpenTopic("t");
   int64_t round = 0;
   const auto follow = [&] {
     const absl::Time time = start + absl::Milliseconds(++round);
@@ -447,8 +449,9 @@ TEST_CASE("a reader that keeps up with the writer reads only the new part of a l
     REQUIRE(Next(&*consumer, 10).size() == 10);
     REQUIRE(consumer->Seek(OffsetSpec::ForTimestamp(time)).ok());
     REQUIRE(Next(&*consumer, 10).size() == 10);
+    CHECK(followed.Latest("k").value_or(Record()).offset == 9'999 + 10 * round);
   };
-  follow();  // builds the index
+  follow();  // builds the indexes
   constexpr int kRounds = 50;
   const Reads reads = counter.During([&] {
     for (int i = 0; i < kRounds; ++i) follow();
