@@ -7,6 +7,11 @@ for word in "${@:3}"; do
   [[ $word =~ (^-l|/lib)(${names//,/|}) ]] || { command+=("$word") && continue; }
   case $word in
     */libcurl.*) command+=("${2#curl=}" -lssl -lcrypto) ;;
+    -lre2)  # since 2023, RE2 needs parts of Abseil that eventlog does not link
+      mapfile -t abseil < <(pkg-config --libs re2 | grep -o -- '-labsl_[^ ]*')
+      command+=("-Wl,--push-state,-Bstatic,--start-group" "$word" "${abseil[@]}"
+        "-Wl,--end-group,--pop-state")
+      ;;
     -l*) command+=("-Wl,--push-state,-Bstatic,$word,--pop-state") ;;
     *) command+=("${word/%.so*/.a}") ;;
   esac
