@@ -12,6 +12,7 @@
 #include "kafka/console/console_log.h"
 #include "kafka/console/record_search.h"
 #include "support/catch.h"
+#include "support/temp_dir.h"
 
 namespace eventlog::kafka {
 namespace {
@@ -242,6 +243,34 @@ TEST_CASE("the console shows a group that has consumers and has committed nothin
   CHECK(log["group"]["partitions"][0]["next"].is_null());
   CHECK(log["group"]["partitions"][0]["consumer"] != "");
   CHECK(broker.log().ListGroups()->empty());
+}
+
+TEST_CASE("the console of a guest shows every write that was acknowledged before the request",
+          "[kafka]") {
+  const test::TempDir directory;
+  const LogOptions options = {.directory = directory.path(), .shared = true};
+  Log owner = *Log::Open(options);
+  const Log guest = *Log::Open(options);
+  ConsoleLog shown(internal::HandleAccess::State(guest));
+  int created = 0;
+  // Each check needs a new topic, because the previous check has refreshed the guest.
+  const auto write = [&] {
+    std::string name = "t" + std::to_string(++created);
+    REQUIRE(owner.CreateTopic(name)->Append({.value = "v"}).ok());
+    REQUIRE(owner.AlterOffsets(name, {{name, 0, 1}}).ok());
+    return name;
+  };
+  write();
+  const auto topics = shown.Topics();
+  REQUIRE(topics->size() == 1);
+  CHECK(topics->front().partitions[0].end == 1);
+  write();
+  CHECK(shown.Groups()->size() == 2);
+  CHECK(shown.FindTime({write(), 0}, INT64_MAX).value_or(-1) == 1);
+  int read = 0;
+  CHECK(shown.Read({write(), 0}, 0, 1, [&](const auto&) { return ++read > 0; }).ok());
+  CHECK(read == 1);
+  CHECK(shown.Jobs("workers", write()).ok());
 }
 
 TEST_CASE("a server serves the console only if its console option is set", "[kafka]") {

@@ -20,7 +20,7 @@ std::string ConsoleLog::Name() const {
 std::string ConsoleLog::Id() const { return engine_->log_id().ToBase64(); }
 
 absl::StatusOr<std::vector<ConsoleLog::Topic>> ConsoleLog::Topics() {
-  const internal::Call call(engine_.get());
+  const internal::ReadingCall call(engine_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
   std::vector<Topic> topics;
   for (const std::string& name : engine_->topics().Names()) {
@@ -50,7 +50,7 @@ bool ConsoleLog::MayHaveGaps(const std::string& topic) {
 }
 
 absl::StatusOr<std::vector<ConsoleLog::Group>> ConsoleLog::Groups() {
-  const internal::Call call(engine_.get());
+  const internal::ReadingCall call(engine_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
   std::vector<Group> groups;
   for (const std::string& name : engine_->groups()->ListAll()) {
@@ -67,7 +67,7 @@ absl::StatusOr<std::vector<ConsoleLog::Group>> ConsoleLog::Groups() {
 }
 
 absl::StatusOr<int64_t> ConsoleLog::FindTime(const TopicPartition& partition, int64_t time_ms) {
-  const internal::Call call(engine_.get());
+  const internal::ReadingCall call(engine_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_ASSIGN_OR_RETURN(const auto topic, engine_->topics().Find(partition.topic));
   EVENTLOG_ASSIGN_OR_RETURN(auto* const found, topic->FindPartition(partition.partition));
@@ -104,7 +104,7 @@ absl::Status ConsoleLog::Move(const std::string& group,
 absl::StatusOr<JobQueue> ConsoleLog::Jobs(const std::string& group, const std::string& topic) {
   eventlog::Topic handle;
   {
-    const internal::Call call(engine_.get());
+    const internal::ReadingCall call(engine_.get());
     EVENTLOG_RETURN_IF_ERROR(call.status());
     EVENTLOG_ASSIGN_OR_RETURN(auto state, engine_->topics().Find(topic));
     handle = internal::HandleAccess::Make<eventlog::Topic>(

@@ -137,7 +137,7 @@ absl::StatusOr<RecordMetadata> AppendAsClient(const std::shared_ptr<internal::En
 
 absl::StatusOr<CommittedRecords> CommittedRecords::Open(
     const std::shared_ptr<internal::Engine>& engine, const std::string& topic, const Range& range) {
-  const internal::Call call(engine.get());
+  const internal::ReadingCall call(engine.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_RETURN_IF_ERROR(internal::CheckUserTopicName(topic));
   EVENTLOG_ASSIGN_OR_RETURN(const auto found, engine->topics().Find(topic));
