@@ -15,9 +15,6 @@ namespace {
 // sealed before this process saw them in the journal. Without their keys, the next lookup would
 // have to read the whole segment again.
 std::optional<KeyTable> ReadSealedKeys(const Partition& partition, int64_t begin) {
-  // The read keeps the file open. A read-only log would then return the records that a compaction
-  // has removed until its next refresh, instead of failing to open the replaced file.
-  if (!partition.name().is_managed && partition.config().is_compacted) return std::nullopt;
   const std::shared_ptr<Segment> active = partition.HolderOf(kMaxOffset).segment;
   if (active == nullptr || active->base_offset() > begin) return std::nullopt;
   KeyTable keys(begin);

@@ -190,13 +190,8 @@ TEST_CASE("a read-only log tracks compaction, key lookups and record deletion", 
       REQUIRE(topic->Append({.key = std::to_string(key), .value = value}).ok());
     }
     REQUIRE(topic->Compact().ok());
+    REQUIRE(reader.RunMaintenance().ok());  // one refresh must be enough
     const std::string newest = std::to_string(round) + padding;
-    const bool all = RefreshUntil(&reader, [&] {
-      const auto latest = read->Latest("99");
-      UNSCOPED_INFO(latest.status() << latest.value_or(Record()).offset);
-      return latest.ok() && latest->value == newest;
-    });
-    REQUIRE(all);
     for (int key = 0; key < 100; ++key) {
       const auto latest = read->Latest(std::to_string(key));
       INFO(latest.status());
@@ -423,7 +418,9 @@ TEST_CASE("a reader that keeps up with the writer reads only the new part of a l
           "[scenario][once]") {
   Place place(World::kDirectory);
   Log log = OpenLog(place.options());
-  const auto topic = log.OpenTopic("t", {.batch_bytes = 4096, .key_index = true});
+  const CleanupPolicy policy = GENERATE(CleanupPolicy::kDelete, CleanupPolicy::kCompact);
+  const auto topic =
+      log.OpenTopic("t", {.batch_bytes = 4096, .cleanup_policy = policy, .key_index = true});
   const std::string value(1000, 'v');
   const auto append = [&](std::size_t count, absl::Time timestamp) {
     const std::vector<ProducerRecord> records(count,
