@@ -7,8 +7,8 @@
 
 #include "fmt/format.h"
 #include "support/catch.h"
+#include "support/mappable_temp_dir.h"
 #include "support/paths.h"
-#include "support/temp_dir.h"
 
 namespace eventlog::test {
 namespace {
@@ -27,7 +27,7 @@ std::string OutputOf(const std::string& command) {
 }
 
 double InstructionsOf(const std::string& operation, int64_t times) {
-  const TempDir directory;
+  const MappableTempDir directory;
   const std::string output = OutputOf(fmt::format(
       "valgrind --tool=callgrind --callgrind-out-file=/dev/null {} {} {} {}",
       BuiltPath("tests/budget_operations"), operation, times, directory.path() + "/log"));

@@ -10,7 +10,7 @@
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "support/catch.h"
-#include "support/temp_dir.h"
+#include "support/mappable_temp_dir.h"
 
 namespace eventlog {
 namespace {
@@ -40,7 +40,7 @@ struct SlowDisk {
 
 // This includes the fast append path, which does not enter the gate.
 TEST_CASE("appends fail once Close has started", "[client]") {
-  const test::TempDir temp;
+  const test::MappableTempDir temp;
   SlowDisk disk(FileSystem::Posix());
   auto log = Log::Open({.directory = temp / "log", .file_system = &disk.files});
   REQUIRE(log.ok());

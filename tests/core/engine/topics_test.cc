@@ -15,7 +15,7 @@
 #include "format/file_names.h"
 #include "group/offset_store.h"
 #include "support/catch.h"
-#include "support/temp_dir.h"
+#include "support/mappable_temp_dir.h"
 
 namespace eventlog::internal {
 namespace {
@@ -399,7 +399,7 @@ TEST_CASE("a DeleteTopic that fails on a full disk deletes nothing", "[engine]")
 TEST_CASE("DescribeTopic reports why a topic with process durability cannot use the arena",
           "[engine]") {
   MemoryFileSystem files;  // does not support mmap
-  const test::TempDir directory;
+  const test::MappableTempDir directory;
   for (const bool maps : {false, true}) {
     LogOptions options = {.background_thread = false};
     options.directory = maps ? directory / "log" : "log";

@@ -6,7 +6,7 @@
 #include "eventlog/log.h"
 #include "inspect/stored_log.h"
 #include "support/catch.h"
-#include "support/temp_dir.h"
+#include "support/mappable_temp_dir.h"
 
 namespace eventlog::test {
 
@@ -49,7 +49,7 @@ class StoredFixture {
   }
 
  private:
-  const TempDir directory_;
+  const MappableTempDir directory_;
   const std::string path_ = directory_ / "log";
   Log log_;
   Topic topic_;

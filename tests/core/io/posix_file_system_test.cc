@@ -19,6 +19,7 @@
 #include "eventlog/errors.h"
 #include "support/catch.h"
 #include "support/child_process.h"
+#include "support/mappable_temp_dir.h"
 #include "support/temp_dir.h"
 
 namespace {
@@ -227,7 +228,7 @@ TEST_CASE("DropCache asks the kernel to drop all pages of the file", "[io]") {
 }
 
 TEST_CASE("a mapping is shared with the file", "[io]") {
-  TempDir directory;
+  MappableTempDir directory;
   FileSystem* const fs = FileSystem::Posix();
   auto file = MakeFile(fs, directory / "a", "hello world");
   auto mapped = file->MapShared(5);
@@ -240,7 +241,7 @@ TEST_CASE("a mapping is shared with the file", "[io]") {
 }
 
 TEST_CASE("MapShared rejects an invalid size, a second mapping and a read-only file", "[io]") {
-  TempDir directory;
+  MappableTempDir directory;
   FileSystem* const fs = FileSystem::Posix();
   auto file = MakeFile(fs, directory / "a", "hello");
   CHECK(absl::IsFailedPrecondition(file->MapShared(6).status()));
@@ -254,7 +255,7 @@ TEST_CASE("MapShared rejects an invalid size, a second mapping and a read-only f
 }
 
 TEST_CASE("a forked child does not inherit a file mapping", "[io]") {
-  TempDir directory;
+  MappableTempDir directory;
   auto file = MakeFile(FileSystem::Posix(), directory / "a", "hello");
   auto mapped = file->MapShared(5);
   REQUIRE(mapped.ok());

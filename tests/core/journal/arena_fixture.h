@@ -10,7 +10,7 @@
 #include "format/record.h"
 #include "journal/arena.h"
 #include "journal/arena_reader.h"
-#include "support/temp_dir.h"
+#include "support/mappable_temp_dir.h"
 
 namespace eventlog::test {
 
@@ -31,7 +31,7 @@ struct ArenaFixture {
     arena.Start(log_id, 1);
   }
 
-  TempDir directory;
+  MappableTempDir directory;
   internal::Uuid log_id;
   std::shared_ptr<TestUser> user = std::make_shared<TestUser>();
   internal::Arena arena;

@@ -4,8 +4,8 @@
 #include "format/segment_header.h"
 #include "journal/arena_reader.h"
 #include "support/catch.h"
+#include "support/mappable_temp_dir.h"
 #include "support/partition_fixture.h"
-#include "support/temp_dir.h"
 
 namespace eventlog::test {
 namespace {
@@ -21,7 +21,7 @@ struct MappedFixture : PartitionFixture {
     arena = &mapped;
   }
 
-  TempDir directory;  // the arena cannot be mapped from an in-memory file system
+  MappableTempDir directory;  // the arena cannot be mapped from an in-memory file system
   internal::Arena mapped{FileSystem::Posix(), directory.path()};
   internal::PartitionConfig config = Config(Acknowledgement::kProcess);
 

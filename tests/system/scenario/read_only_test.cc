@@ -13,6 +13,7 @@
 #include "eventlog/testing/manual_clock.h"
 #include "support/catch.h"
 #include "support/child_process.h"
+#include "support/mappable_temp_dir.h"
 #include "support/read_counter.h"
 #include "support/temp_dir.h"
 #include "support/worlds.h"
@@ -366,7 +367,7 @@ TEST_CASE("a read-only log creates no files", "[scenario]") {
 
 TEST_CASE("a read-only log reads a batch that is sealed while it lists the segments",
           "[scenario][once]") {
-  const TempDir directory;
+  const MappableTempDir directory;
   ManualClock clock;
   Log writer = OpenLog({.directory = directory.path(), .clock = &clock});
   const Topic topic =
@@ -395,7 +396,7 @@ TEST_CASE("a read-only log reads a batch that is sealed while it lists the segme
 }
 
 TEST_CASE("a read-only log reads only the new records of an arena chunk", "[scenario][once]") {
-  const TempDir directory;
+  const MappableTempDir directory;
   Log writer = OpenLog({.directory = directory / "log"});
   const Topic topic = *writer.OpenTopic("t", {.durability = Durability::kProcess});
   const std::string value(1000, 'v');
