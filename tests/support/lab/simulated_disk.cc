@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstring>
 #include <functional>
 #include <limits>
 #include <map>
@@ -155,8 +156,8 @@ void SimulatedDisk::State::ReadMapping(FileNode* node, int64_t from, int64_t upt
     const std::size_t bytes = std::min(sizeof stored, end - at);
     node->contents.Read(static_cast<int64_t>(at), absl::MakeSpan(stored, bytes));
     const char* const now = mapped.data() + at;
+    if (std::memcmp(now, stored, bytes) == 0) continue;
     const char* const first = std::mismatch(now, now + bytes, stored).first;
-    if (first == now + bytes) continue;
     std::size_t last = bytes;
     while (now[last - 1] == stored[last - 1]) --last;
     node->contents.Write(static_cast<int64_t>(at) + (first - now), {first, now + last},
