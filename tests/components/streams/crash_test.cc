@@ -212,10 +212,10 @@ TEST_CASE("Streams neither loses nor duplicates results when it is killed repeat
     });
   };
   int ended = kDiedOfSignal;
-  for (; ended == kDiedOfSignal; ++kills) {
-    // Each child lives longer than the last, so that the work finishes even on a slow machine.
-    const std::chrono::milliseconds more(kills + kills * kills / 32);
-    ended = live(std::chrono::milliseconds(5 + dice.Below(30)) + more);
+  // The children's lifetimes grow geometrically, so the duration of the test is proportional to the
+  // time that a child needs for progress, however slow the machine is.
+  for (uint64_t more_ms = 0; ended == kDiedOfSignal; ++kills, more_ms += 1 + more_ms / 24) {
+    ended = live(std::chrono::milliseconds(5 + dice.Below(30) + more_ms));
   }
   CHECK(ended == 0);
   CHECK(kills > 3);
