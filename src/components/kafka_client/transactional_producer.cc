@@ -119,26 +119,33 @@ absl::Status TransactionalProducer::Send(const std::string& topic, const Produce
   }
 }
 
+// When a record is rejected, librdkafka purges its queues and sends nothing more. A record that was
+// being enqueued at that moment gets no delivery report until the transaction is aborted.
 absl::Status TransactionalProducer::AwaitDeliveries() {
   return Await(kSending, [this](int ms) {
     const rd_kafka_resp_err_t error = rd_kafka_flush(client_.get(), ms);
-    return error == RD_KAFKA_RESP_ERR_NO_ERROR
+    return error == RD_KAFKA_RESP_ERR_NO_ERROR || (is_in_transaction_ && FirstRejected() != nullptr)
                ? nullptr
                : rd_kafka_error_new(error, "%s", rd_kafka_err2str(error));
   });
 }
 
-absl::Status TransactionalProducer::Flush() {
-  EVENTLOG_RETURN_IF_ERROR(AwaitDeliveries());
-  // When one record is rejected, librdkafka fails all other records with a purge error. Find the
-  // error of the rejected record.
+// When one record is rejected, librdkafka fails all other records with a purge error.
+const TransactionalProducer::Delivery* TransactionalProducer::FirstRejected() const {
   const auto is_cause = [](const Delivery& delivery) {
     return delivery.error != RD_KAFKA_RESP_ERR_NO_ERROR &&
            delivery.error != RD_KAFKA_RESP_ERR__PURGE_QUEUE &&
            delivery.error != RD_KAFKA_RESP_ERR__PURGE_INFLIGHT;
   };
   const auto rejected = std::find_if(deliveries_.begin(), deliveries_.end(), is_cause);
-  if (rejected != deliveries_.end()) return Explain(client_.StatusOf(rejected->error, kSending));
+  return rejected == deliveries_.end() ? nullptr : &*rejected;
+}
+
+absl::Status TransactionalProducer::Flush() {
+  EVENTLOG_RETURN_IF_ERROR(AwaitDeliveries());
+  if (const Delivery* const rejected = FirstRejected()) {
+    return Explain(client_.StatusOf(rejected->error, kSending));
+  }
   const auto is_lost = [](const Delivery& delivery) { return delivery.metadata.offset < 0; };
   const bool has_all = std::none_of(deliveries_.begin(), deliveries_.end(), is_lost);
   return has_all ? absl::OkStatus() : client_.StatusOf(RD_KAFKA_RESP_ERR__PURGE_QUEUE, kSending);

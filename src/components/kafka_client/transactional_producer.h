@@ -68,8 +68,10 @@ class TransactionalProducer {
 
   TransactionalProducer() = default;
   static void NoteDelivery(rd_kafka_t* client, const rd_kafka_message_t* message, void* opaque);
-  // Waits until no record is in flight.
+  // Waits until no record is in flight, or a record of the open transaction is rejected.
   absl::Status AwaitDeliveries();
+  // Returns the report of the first record that the cluster has rejected, or null.
+  const Delivery* FirstRejected() const;
   // If `status` is Aborted because the transaction timed out, returns kTimedOut. Otherwise returns
   // `status` unchanged.
   absl::Status Explain(absl::Status status) const;
