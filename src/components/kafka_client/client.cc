@@ -4,6 +4,7 @@
 #include <array>
 
 #include "absl/strings/numbers.h"
+#include "base/thread.h"
 #include "base/validation_errors.h"
 #include "eventlog/clock.h"
 #include "eventlog/status_macros.h"
@@ -19,6 +20,7 @@ constexpr int kMaxProbes = 50;
 // A connection error older than this is considered resolved. While an error persists, librdkafka
 // reconnects and reports it again at least every ten seconds.
 constexpr absl::Duration kRecent = absl::Seconds(30);
+constexpr absl::Duration kDestroyTimeout = absl::Seconds(5);
 
 struct ConfDeleter {
   void operator()(rd_kafka_conf_t* conf) const { rd_kafka_conf_destroy(conf); }
@@ -119,6 +121,37 @@ std::string WithFiles(std::string why, const KafkaClientOptions& options) {
 absl::Status CheckOptions(rd_kafka_type_t type, const KafkaClientOptions& options,
                           const Configs& own) {
   return MakeConf(type, options, own).status();
+}
+
+// rd_kafka_destroy never returns if librdkafka has leaked a reference to a broker, which can happen
+// if a topic is deleted while it is read. So the call runs on its own thread, which is abandoned
+// with the client after a timeout. librdkafka runs callbacks only in polls, so none runs later.
+void Client::Closer::operator()(rd_kafka_t* client) const {
+  struct Destruction {
+    internal::Mutex mutex;
+    internal::CondVar finished;
+    bool is_finished ABSL_GUARDED_BY(mutex) = false;
+    internal::Thread thread;
+  };
+  auto owned = std::make_unique<Destruction>();
+  Destruction* const destruction = owned.get();
+  const auto destroy = [client, destruction] {
+    rd_kafka_destroy_flags(client, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+    internal::MutexLock lock(&destruction->mutex);
+    destruction->is_finished = true;
+    destruction->finished.NotifyOne();
+  };
+  if (!destruction->thread.Start("eventlog-close", destroy).ok()) return destroy();
+  const absl::Duration deadline = Clock::System()->Monotonic() + kDestroyTimeout;
+  {
+    internal::MutexLock lock(&destruction->mutex);
+    while (!destruction->is_finished) {
+      const absl::Duration left = deadline - Clock::System()->Monotonic();
+      if (left <= absl::ZeroDuration()) return static_cast<void>(owned.release());
+      destruction->finished.WaitFor(&destruction->mutex, left);
+    }
+  }
+  destruction->thread.Join();
 }
 
 void Client::NoteError(rd_kafka_t* /*client*/, int error, const char* why, void* opaque) {

@@ -75,10 +75,8 @@ class Client {
 
   struct Closer {
     // Destroys the client without leaving its consumer group, because leaving would block if the
-    // cluster is unreachable.
-    void operator()(rd_kafka_t* client) const {
-      rd_kafka_destroy_flags(client, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
-    }
+    // cluster is unreachable. Blocks for at most five seconds.
+    void operator()(rd_kafka_t* client) const;
   };
   std::unique_ptr<ConnectionError> connection_error_;  // set by a callback
   std::string login_hint_;                             // appended to authentication errors

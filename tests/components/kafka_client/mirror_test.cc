@@ -10,6 +10,7 @@
 #include "eventlog/kafka_mirror.h"
 #include "eventlog/kafka_server.h"
 #include "eventlog/metrics.h"
+#include "kafka_client/client.h"
 #include "support/catch.h"
 #include "support/temp_dir.h"
 
@@ -274,6 +275,24 @@ std::string Metric(const Log& log, const std::string& name) {
   const std::string all = PrometheusText(log);
   const std::size_t found = all.find(line);
   return found == std::string::npos ? "none" : all.substr(found + line.size(), 1);
+}
+
+TEST_CASE("a Kafka client is closed even if librdkafka cannot destroy it") {
+  Cluster cluster;
+  AppendOrders(cluster.log, 1);
+  static rd_kafka_message_t* leaked = nullptr;  // rd_kafka_destroy waits for its destruction
+  {
+    const auto client = *kafka_client::Client::Open(RD_KAFKA_CONSUMER, cluster.Options().kafka,
+                                                    {{"group.id", "g"}});
+    rd_kafka_topic_t* const topic = rd_kafka_topic_new(client.get(), "orders", nullptr);
+    const int32_t partition = cluster.log.OpenTopic("orders")->Append({.value = "v"})->partition;
+    REQUIRE(rd_kafka_consume_start(topic, partition, RD_KAFKA_OFFSET_BEGINNING) == 0);
+    leaked =
+        rd_kafka_consume(topic, partition, static_cast<int>(absl::ToInt64Milliseconds(kTimeout)));
+    REQUIRE(leaked != nullptr);
+    rd_kafka_topic_destroy(topic);
+  }
+  CHECK(leaked->err == RD_KAFKA_RESP_ERR_NO_ERROR);
 }
 
 TEST_CASE("a topic that the cluster rejects does not block the mirroring of other topics") {
