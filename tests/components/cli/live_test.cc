@@ -1,6 +1,7 @@
 // Tests that read-only commands show the current state of a log, both while another process has it
 // open and after that process was killed.
 #include <poll.h>
+#include <sys/wait.h>
 
 #include <map>
 #include <string>
@@ -247,6 +248,7 @@ TEST_CASE("consume --follow skips records deleted or compacted while it was susp
   FollowingTool tool({"consume", directory / "log", "t", "--follow", "--format", "%o\\n"});
   CHECK(tool.NextLine() == "0");
   REQUIRE(kill(tool.pid(), SIGSTOP) == 0);
+  REQUIRE(waitpid(tool.pid(), nullptr, WUNTRACED) == tool.pid());  // SIGSTOP is asynchronous
   append(300);
   REQUIRE(topic->DeleteRecords(0, 100).ok());
   REQUIRE(topic->Compact().ok());
