@@ -75,7 +75,7 @@ class Client {
 
   struct Closer {
     // Destroys the client without leaving its consumer group, because leaving would block if the
-    // cluster is unreachable. Blocks for at most five seconds.
+    // cluster is unreachable. Blocks for at most five seconds, unless no thread can be started.
     void operator()(rd_kafka_t* client) const;
   };
   std::unique_ptr<ConnectionError> connection_error_;  // set by a callback
