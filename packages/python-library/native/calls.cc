@@ -5,8 +5,15 @@
 #include <thread>
 
 #include "eventlog/errors.h"
+#include "python_function.h"
 
 namespace eventlog::python {
+namespace {
+
+PythonFunction exception_from_library("eventlog._base.errors", "from_library");
+PythonFunction waiter_gives_up("eventlog._base.waiting", "gives_up");
+
+}  // namespace
 
 nb::str ToText(std::string_view bytes) {
   PyObject* const text =
@@ -19,9 +26,8 @@ nb::object ToException(const absl::Status& error) {
   const ErrorReason reason = ReasonOf(error);
   const std::string name = reason == ErrorReason::kNone ? absl::StatusCodeToString(error.code())
                                                         : std::string(ErrorReasonName(reason));
-  return nb::module_::import_("eventlog._base.errors")
-      .attr("from_library")(name, ToText({error.message().data(), error.message().size()}),
-                            ActualOffset(error));
+  return exception_from_library(name, ToText({error.message().data(), error.message().size()}),
+                                ActualOffset(error));
 }
 
 void Check(const absl::Status& status) {
@@ -35,8 +41,7 @@ bool GilRelease::GivesUp() {
   Retake();
   bool gives_up = true;
   try {
-    gives_up = PyErr_CheckSignals() != 0 ||
-               nb::cast<bool>(nb::module_::import_("eventlog._base.waiting").attr("gives_up")());
+    gives_up = PyErr_CheckSignals() != 0 || nb::cast<bool>(waiter_gives_up());
   } catch (nb::python_error& error) {
     error.restore();
   }

@@ -5,9 +5,13 @@
 #include <utility>
 
 #include "eventlog/job_queue.h"
+#include "python_function.h"
 
 namespace eventlog::python {
 namespace {
+
+PythonFunction to_millis("eventlog._base.time", "to_millis");
+PythonFunction from_millis("eventlog._base.time", "from_millis");
 
 [[noreturn]] void RaiseWrongType(const char* name, const char* wanted, nb::handle found) {
   nb::raise_type_error("%s must be %s, not %s", name, wanted, nb::inst_name(found).c_str());
@@ -16,13 +20,6 @@ namespace {
 nb::object Owned(PyObject* result) {
   if (result == nullptr) throw nb::python_error();
   return nb::steal(result);
-}
-
-// Not a static initializer: an import may release the GIL, and another thread would then deadlock.
-nb::handle Times() {
-  static PyObject* module = nullptr;
-  if (module == nullptr) module = nb::module_::import_("eventlog._base.time").release().ptr();
-  return module;
 }
 
 nb::bytes ToBytes(std::string_view bytes) { return nb::bytes(bytes.data(), bytes.size()); }
@@ -134,8 +131,7 @@ Draft::Draft(nb::handle value, nb::handle key, nb::handle headers, nb::handle ti
     : contents_(key, value) {
   if (!headers.is_none()) headers_ = ToHeaders(headers);
   if (!timestamp.is_none()) {
-    fields_.timestamp =
-        absl::FromUnixMillis(nb::cast<int64_t>(Times().attr("to_millis")(timestamp)));
+    fields_.timestamp = absl::FromUnixMillis(nb::cast<int64_t>(to_millis(timestamp)));
   }
   if (!partition.is_none()) fields_.partition = ToInteger<int32_t>(partition, "partition", 0);
   if (!expected_version.is_none()) fields_.expected_version = ToVersion(expected_version);
@@ -235,8 +231,7 @@ void BindRecords(nb::module_& module) {
       .def_prop_ro("topic", [](Self self) { return ToText(self.origin->topic); })
       .def_prop_ro("partition", [](Self self) { return self.origin->partition; })
       .def_ro("offset", &ReadRecord::offset)
-      .def_prop_ro("timestamp",
-                   [](Self self) { return Times().attr("from_millis")(self.timestamp_ms); })
+      .def_prop_ro("timestamp", [](Self self) { return from_millis(self.timestamp_ms); })
       .def_prop_ro("key", [](Self self) { return self.key ? ToText(*self.key) : nb::str(""); })
       .def_ro("value", &ReadRecord::value)
       .def_prop_ro("text", TextOf)

@@ -315,6 +315,22 @@ def test_process_exits_cleanly_while_daemon_threads_use_the_log(processes: Proce
     assert program.finish() == (0, "")
 
 
+def test_repeated_error_imports_nothing(processes: Processes) -> None:
+    """In free-threaded Python, an import by a daemon thread can leave `sys.modules` locked at the exit."""
+    program = processes.start("""
+        from contextlib import suppress
+        from unittest.mock import patch
+        with eventlog.open(directory) as log:
+            topic = log.topic('t')
+        with suppress(eventlog.Closed):
+            topic.append('x')
+        with patch('builtins.__import__', wraps=__import__) as imports, suppress(eventlog.Closed):
+            topic.append('x')
+        print([call.args[0] for call in imports.call_args_list])
+        """)
+    assert program.finish() == (0, "[]\n")
+
+
 def test_retained_records_hold_only_their_own_bytes(directory: Path) -> None:
     def resident_bytes() -> int:
         return int(Path("/proc/self/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")

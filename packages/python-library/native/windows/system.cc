@@ -6,9 +6,12 @@
 #include <csignal>
 
 #include "../calls.h"
+#include "../python_function.h"
 
 namespace eventlog::python {
 namespace {
+
+PythonFunction duplicate_socket("socket", "dup");
 
 std::atomic<void (*)()> report_crash = nullptr;
 std::atomic<LPTOP_LEVEL_EXCEPTION_FILTER> previous_filter = nullptr;
@@ -27,9 +30,7 @@ LONG WINAPI ReportException(EXCEPTION_POINTERS* exception) {
 
 }  // namespace
 
-int DuplicateDescriptor(int fd) {
-  return nb::cast<int>(nb::module_::import_("socket").attr("dup")(fd));
-}
+int DuplicateDescriptor(int fd) { return nb::cast<int>(duplicate_socket(fd)); }
 
 void CloseDescriptor(int fd) { closesocket(static_cast<SOCKET>(fd)); }
 
