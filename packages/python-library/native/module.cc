@@ -1,5 +1,7 @@
 // eventlog._core: one-to-one bindings of the library's calls. _core.pyi declares their types, and
 // the other Python modules build the public API on them.
+#include <utility>
+
 #include "calls.h"
 #include "connector.h"
 #include "consumer.h"
@@ -14,6 +16,28 @@
 #include "subscription.h"
 #include "topic.h"
 #include "write.h"
+
+namespace eventlog::python {
+namespace {
+
+// In free-threaded Python, nanobind takes a lock to free an object. The interpreter's shutdown can
+// stop a daemon thread that has just been granted that lock, and would then wait for it forever.
+// So during the shutdown, the module's objects are destroyed, but their memory is not freed.
+void AvoidLocksAtShutdown([[maybe_unused]] const nb::module_& module) {
+#ifdef Py_GIL_DISABLED
+  static destructor free_object = nullptr;  // the same for all of nanobind's classes
+  for (const nb::handle value : nb::dict(module.attr("__dict__")).values()) {
+    if (!value.is_type() || !nb::type_check(value)) continue;
+    destructor& slot = reinterpret_cast<PyTypeObject*>(value.ptr())->tp_dealloc;
+    free_object = std::exchange(slot, [](PyObject* object) {
+      Py_IsFinalizing() != 0 ? nb::inst_destruct(object) : free_object(object);
+    });
+  }
+#endif
+}
+
+}  // namespace
+}  // namespace eventlog::python
 
 NB_MODULE(_core, module) {
   using namespace eventlog::python;
@@ -33,4 +57,5 @@ NB_MODULE(_core, module) {
   BindStoredEvents(module);
   BindEventStore(module);
   BindSubscription(module);
+  AvoidLocksAtShutdown(module);
 }
