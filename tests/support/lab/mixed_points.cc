@@ -71,15 +71,9 @@ class PointCampaign {
     writer_.AwaitAllStreams();
     StartBackup();
     for (int64_t round = 1; stats_.restores < options_.restores; ++round) {
-      absl::SleepFor(absl::Microseconds(random_() % 60'000));
-      if (!writer_.IsAlive()) return absl::InternalError("the writer has exited");
-      if (waitpid(backup_, nullptr, WNOHANG) != 0) {
-        backup_ = -1;
-        return absl::InternalError("the backup has exited");
-      }
-      const CaughtUp* const point = ChoosePoint();
-      if (point == nullptr) continue;
-      EVENTLOG_RETURN_IF_ERROR(writer_.Limit([this, chosen = *point] { return Check(chosen); }));
+      CaughtUp point;
+      EVENTLOG_RETURN_IF_ERROR(writer_.Limit([&] { return AwaitPoint(&point); }));
+      EVENTLOG_RETURN_IF_ERROR(writer_.Limit([&] { return Check(point); }));
       if (round % 9 == 0 || stats_.writer_kills == 0) {
         writer_.Kill();
         absl::SleepFor(absl::Microseconds(random_() % 60'000));
@@ -114,6 +108,21 @@ class PointCampaign {
       if (each.time > absl::Now() - kKeptTime) retained.push_back(&each);
     }
     return retained.empty() ? nullptr : retained[random_() % retained.size()];
+  }
+
+  absl::Status AwaitPoint(CaughtUp* point) {
+    for (;;) {
+      absl::SleepFor(absl::Microseconds(random_() % 60'000));
+      if (!writer_.IsAlive()) return absl::InternalError("the writer has exited");
+      if (waitpid(backup_, nullptr, WNOHANG) != 0) {
+        backup_ = -1;
+        return absl::InternalError("the backup has exited");
+      }
+      if (const CaughtUp* const chosen = ChoosePoint()) {
+        *point = *chosen;
+        return absl::OkStatus();
+      }
+    }
   }
 
   absl::Status Check(const CaughtUp& point) {
