@@ -27,6 +27,11 @@
 #include "support/socket.h"
 #include "support/temp_dir.h"
 
+#ifdef __SANITIZE_THREAD__
+// Two tests run destructors in a signal handler on purpose, as exit does.
+extern "C" const char* __tsan_default_options() { return "report_signal_unsafe=0"; }
+#endif
+
 namespace eventlog::test {
 namespace {
 
