@@ -10,9 +10,13 @@
 #include "support/environment.h"
 #include "support/lab/power_loss.h"
 #include "support/lab/random_history.h"
+#include "support/sanitizer.h"
 
 namespace eventlog::test {
 namespace {
+
+// ThreadSanitizer slows the simulation down about 25 times, so it checks a smaller sample.
+constexpr uint64_t kSampleDivisor = kHasThreadSanitizer ? 4 : 1;
 
 std::string Text(const CrashStats& stats) {
   return fmt::format(
@@ -23,7 +27,7 @@ std::string Text(const CrashStats& stats) {
 TEST_CASE("a power loss or kill at any point loses no acknowledged record and invents no record",
           "[crash][promise:power-cut]") {
   const uint64_t first = FromEnvironment("EVENTLOG_CRASH_SEED", 1);
-  const uint64_t histories = FromEnvironment("EVENTLOG_CRASH_HISTORIES", 100);
+  const uint64_t histories = FromEnvironment("EVENTLOG_CRASH_HISTORIES", 100 / kSampleDivisor);
   CrashStats total;
   int64_t deletions = 0;
   for (uint64_t seed = first; seed < first + histories; ++seed) {
@@ -47,7 +51,8 @@ TEST_CASE("a power loss or kill at any point loses no acknowledged record and in
 // EVENTLOG_CRASH_EVERY=1 crashes at each call.
 TEST_CASE("every scenario recovers from a crash at any file system call", "[crash]") {
   const uint64_t seed = FromEnvironment("EVENTLOG_CRASH_SEED", 1);
-  const auto every = static_cast<int64_t>(FromEnvironment("EVENTLOG_CRASH_EVERY", 20));
+  const auto every =
+      static_cast<int64_t>(FromEnvironment("EVENTLOG_CRASH_EVERY", 20 * kSampleDivisor));
   CrashStats total;
   for (const Scenario& scenario : Scenarios()) {
     const int64_t before = total.power_losses;
@@ -62,7 +67,8 @@ TEST_CASE("every scenario recovers from a crash at any file system call", "[cras
 // EVENTLOG_CRASH_EVERY=1 injects a failure at every call.
 TEST_CASE("every scenario recovers from a failed file system call followed by a crash", "[crash]") {
   const uint64_t seed = FromEnvironment("EVENTLOG_CRASH_SEED", 1);
-  const auto every = static_cast<int64_t>(FromEnvironment("EVENTLOG_CRASH_EVERY", 120));
+  const auto every =
+      static_cast<int64_t>(FromEnvironment("EVENTLOG_CRASH_EVERY", 120 * kSampleDivisor));
   CrashStats total;
   for (const Scenario& scenario : Scenarios()) {
     const std::string wrong =
