@@ -175,6 +175,7 @@ TEST_CASE("the recovery report and the observer describe what recovery found",
   Place place(World::kDirectory);
   std::vector<std::string> events;
   LogOptions options = place.options();
+  options.tuning.checkpoint_interval = absl::Hours(1);  // a checkpoint leaves nothing to replay
   options.observer = [&](const LogEvent& event) {
     if (event.kind == LogEvent::Kind::kRecovered) events.emplace_back(event.message);
   };
@@ -193,7 +194,7 @@ TEST_CASE("the recovery report and the observer describe what recovery found",
   }
   CHECK(events.size() == 2);
   const int answer = RunInChild([&] {
-    auto log = Log::Open(place.options());
+    auto log = Log::Open(options);
     if (log.ok() && log->OpenTopic("t")->Append({.value = "w"}).ok()) _exit(0);
     return 1;
   });

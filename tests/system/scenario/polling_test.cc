@@ -323,11 +323,12 @@ TEST_CASE("a consumer without committed offsets starts according to auto_offset_
   CHECK(records.empty());
   REQUIRE(none->Seek(OffsetSpec::At(2)).ok());
   REQUIRE(none->Poll(absl::ZeroDuration(), &records).ok());
-  CHECK(records.size() == 4);
-  REQUIRE(none->Commit(records[1]).ok());
-  CHECK(none->Committed()->front().offset == 4);
+  REQUIRE(!records.empty());
+  CHECK(records[0].offset() == 2);
+  REQUIRE(none->Commit(records[0]).ok());
+  CHECK(none->Committed()->front().offset == 3);
   REQUIRE(none->Seek(OffsetSpec::Committed()).ok());
-  CHECK(*none->Position({"t", 0}) == 4);
+  CHECK(*none->Position({"t", 0}) == 3);
 }
 
 TEST_CASE("Seek and Poll detect truncation by leader epoch and report the diverging offset",

@@ -15,6 +15,7 @@
 #include "support/child_process.h"
 #include "support/mappable_temp_dir.h"
 #include "support/read_counter.h"
+#include "support/sanitizer.h"
 #include "support/temp_dir.h"
 #include "support/worlds.h"
 
@@ -25,10 +26,10 @@ namespace {
 constexpr absl::Duration kTimeout = absl::Seconds(30);
 
 // Opens the log read-only. The test runs both with and without a background thread.
-Log OpenToRead(Place* place) {
+Log OpenToRead(Place* place, bool allows_threads = true) {
   LogOptions options = place->options();
   options.open_mode = OpenMode::kReadOnly;
-  options.background_thread = GENERATE(true, false);
+  options.background_thread = GENERATE(true, false) && allows_threads;
   return OpenLog(std::move(options));
 }
 
@@ -132,7 +133,8 @@ TEST_CASE("a read-only log rejects every modification with kReadOnly", "[scenari
 TEST_CASE("a read-only log keeps reading across kills and restarts of the writer", "[scenario]") {
   Place place(World::kDirectory);
   REQUIRE(OpenLog(place.options()).OpenTopic("t").ok());
-  Log reader = OpenToRead(&place);
+  // In the permutation leader, the child starts threads despite its options.
+  Log reader = OpenToRead(&place, /*allows_threads=*/!kHasThreadSanitizer);
   auto consumer = reader.NewConsumer({.topics = {"t"}});
   REQUIRE(consumer.ok());
   for (int round = 0; round < 5; ++round) {

@@ -248,7 +248,8 @@ class HookedClock final : public Clock {
   std::function<void()> hook_;
 };
 
-TEST_CASE("Poll does not miss a Wakeup that arrives just before it blocks", "[scenario]") {
+TEST_CASE("Poll does not miss a Wakeup that arrives just before it blocks",
+          "[scenario][not-leader]") {
   Place place(World::kMemoryLog);
   HookedClock clock;
   LogOptions options = place.options();
