@@ -290,13 +290,18 @@ void Campaign::Alter(Random* random) {
 
 // Deletes and recreates the topic, retrying until both steps succeed.
 void Campaign::MakeAgain() {
+  const auto await_recovery = [this] {
+    SleepFor(1000);
+    // A call that has received an injected error may stop the log only after Fail's last Reopen.
+    if (stop_) log_->Reopen().IgnoreError();
+  };
   for (;;) {
     const absl::Status deleted = log_->DeleteTopic(kTopics[kAgain]);
     witness.Expect("DeleteTopic", deleted, kAllowedErrors);
     if (deleted.ok() || ReasonOf(deleted) == ErrorReason::kUnknownTopic) break;
-    SleepFor(1000);
+    await_recovery();
   }
-  while (!Make(kAgain)) SleepFor(1000);
+  while (!Make(kAgain)) await_recovery();
 }
 
 bool Campaign::Make(std::size_t topic) {
