@@ -61,14 +61,16 @@ absl::Status LogTailer::RunMaintenance() {
 }
 
 absl::Status LogTailer::Refresh() {
-  const TopicManager::Guard no_topic_change(environment_.topic_manager);
-  // The writer may delete the records of an internal topic while they are being read. It has then
-  // made a newer checkpoint, which has their state.
-  for (int attempt = 0; attempt < kMaxReadAttempts; ++attempt) {
-    absl::Status refreshed = RefreshOnce(no_topic_change);
-    if (ReasonOf(refreshed) != ErrorReason::kBelowLogStart) return refreshed;
-  }
-  return absl::OkStatus();
+  return refreshes_.Run(RefreshCoalescer::Scope::kEverything, [this] {
+    const TopicManager::Guard no_topic_change(environment_.topic_manager);
+    // The writer may delete the records of an internal topic while they are being read. It has then
+    // made a newer checkpoint, which has their state.
+    for (int attempt = 0; attempt < kMaxReadAttempts; ++attempt) {
+      absl::Status refreshed = RefreshOnce(no_topic_change);
+      if (ReasonOf(refreshed) != ErrorReason::kBelowLogStart) return refreshed;
+    }
+    return absl::OkStatus();
+  });
 }
 
 absl::Status LogTailer::RefreshOnce(const TopicManager::Guard& no_topic_change) {
@@ -88,9 +90,11 @@ absl::Status LogTailer::RefreshOnce(const TopicManager::Guard& no_topic_change) 
 }
 
 absl::Status LogTailer::RefreshTopics() {
-  const TopicManager::Guard no_topic_change(environment_.topic_manager);
-  EVENTLOG_RETURN_IF_ERROR(partitions_->RefreshMetadata());
-  return AdoptCatalog(no_topic_change);
+  return refreshes_.Run(RefreshCoalescer::Scope::kTopics, [this] {
+    const TopicManager::Guard no_topic_change(environment_.topic_manager);
+    EVENTLOG_RETURN_IF_ERROR(partitions_->RefreshMetadata());
+    return AdoptCatalog(no_topic_change);
+  });
 }
 
 // Thread-safety analysis cannot see that the guard holds the TopicManager's lock.

@@ -13,6 +13,7 @@
 #include "engine/notifier.h"
 #include "engine/storage/log_storage.h"
 #include "engine/tailing/partition_tailer.h"
+#include "engine/tailing/refresh_coalescer.h"
 #include "engine/tailing/tailer.h"
 #include "engine/topics/open_topics.h"
 #include "engine/topics/topic_manager.h"
@@ -65,6 +66,7 @@ class LogTailer final : public Tailer {
 
   const TailerEnvironment environment_;
   const std::unique_ptr<PartitionTailer> partitions_;
+  RefreshCoalescer refreshes_;
   Scheduler::TaskId task_ = 0;
 };
 
