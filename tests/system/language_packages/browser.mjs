@@ -116,17 +116,24 @@ export class Page {
     throw new Error(`timed out waiting for: ${what}\n${JSON.stringify(args)}\n${this.problems.join('\n')}\n${shown}`);
   }
 
-  /** @param {string} selector the element to click, as soon as it appears */
-  async click(selector) {
+  /**
+   * Clicks an element as soon as it is visible and nothing covers it, such as a modal dialog that has yet to close.
+   * @param {string} selector
+   * @param {() => Promise<unknown>} [whilePressed] runs between the press and the release of the mouse button
+   */
+  async click(selector, whilePressed) {
     const place = await this.until((wanted) => {
       const node = document.querySelector(wanted);
-      node?.scrollIntoView({ block: 'nearest' });
-      const box = node?.getBoundingClientRect();
-      return box && box.width > 0 && { x: box.x + box.width / 2, y: box.y + box.height / 2 };
+      if (!node) return null;
+      node.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+      const box = node.getBoundingClientRect();
+      const [x, y] = [box.x + box.width / 2, box.y + box.height / 2];
+      return node.contains(document.elementFromPoint(x, y)) && { x, y };
     }, selector);
-    for (const type of ['mousePressed', 'mouseReleased']) {
-      await this.#send('Input.dispatchMouseEvent', { ...place, type, button: 'left', clickCount: 1 });
-    }
+    const event = { ...place, button: 'left', clickCount: 1 };
+    await this.#send('Input.dispatchMouseEvent', { ...event, type: 'mousePressed' });
+    await whilePressed?.();
+    await this.#send('Input.dispatchMouseEvent', { ...event, type: 'mouseReleased' });
   }
 
   /** @param {string} text typed into the focused element, followed by Enter */

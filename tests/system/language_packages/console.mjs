@@ -110,11 +110,15 @@ try {
   await test('scrolling down loads older records', async () => {
     await page.open('#/topic/orders');
     await page.until(has, 'h1', 'orders');
-    await page.until(() => {
-      void document.querySelector('#main')?.scrollTo(0, 1e6);
-      return document.querySelectorAll('tr.row').length === 1200;
-    });
+    for (let loaded = 0; loaded < 1200; ) {
+      loaded = await page.until((before) => {
+        void document.querySelector('#main')?.scrollTo(0, 1e6);
+        const count = document.querySelectorAll('tr.row').length;
+        return count > before ? count : 0;
+      }, loaded);
+    }
     const offsets = (await page.run(rows)).map((row) => row.split('\t')[1]);
+    assert.equal(offsets.length, 1200);
     assert.equal(new Set(offsets).size, 1200);
   });
 
@@ -137,8 +141,20 @@ try {
     await page.until(has, 'tr.row', 'order-live-2');
   });
 
+  await test('a click works if the list of topics changes while the button is pressed', async () => {
+    await page.open('#/topic/orders');
+    await page.until(has, '.title', '1,202 records');
+    await page.click('nav a[href="#/topic/payments"]', async () => {
+      place('order-live-3');
+      await page.until(has, '.title', '1,203 records');
+    });
+    await page.until(has, 'h1', 'payments');
+    await page.until(has, 'nav a[href="#/topic/orders"]', '1,203');
+  });
+
   await test('search finds an order and shows which groups have read it', async () => {
     await page.open('#/');
+    await page.until(has, 'h1', 'Everything');
     await page.click('input[name=contains]');
     await page.type('order-1389');
     await page.until(has, '.rest', 'Searched');
@@ -192,9 +208,9 @@ try {
     await page.click('#main .buttons button');
     await page.until(has, '.plan', 'again');
     await picture('move');
-    assert.match(await page.run(text, '.title'), /billing2 behind/);
+    assert.match(await page.run(text, '.title'), /billing3 behind/);
     await page.click('#ask button.go');
-    await page.until(has, '.title', '1,202 behind');
+    await page.until(has, '.title', '1,203 behind');
   });
 
   await test('a group page shows member assignments before any commit', async () => {
@@ -216,7 +232,7 @@ try {
     try {
       await other.start();
       await other.open('#/topic/orders');
-      await other.until(has, 'tr.row', 'order-live-2');
+      await other.until(has, 'tr.row', 'order-live-3');
       place('order-beside');
       await other.until(has, 'tr.row', 'order-beside');
       await other.open('#/group/shipping');
@@ -389,8 +405,9 @@ try {
 
   await test('the console fits a phone screen', async () => {
     await page.resize(390, 800);
-    for (const hash of ['#/', '#/topic/orders', '#/group/shipping']) {
+    for (const [hash, title] of Object.entries({ '#/': 'Everything', '#/topic/orders': 'orders', '#/group/shipping': 'shipping' })) {
       await page.open(hash);
+      await page.until(has, 'h1', title);
       await page.until(() => document.querySelector('main table td'));
       assert.ok(await page.run(() => document.documentElement.scrollWidth <= 390 && (document.querySelector('main')?.scrollWidth ?? 0) <= 390));
     }

@@ -46,12 +46,21 @@ const h = (tag, props = {}, ...children) => fill(document.createElement(tag), pr
 /** @param {string} text @param {() => void} onclick @param {Record<string, any>} [props] */
 const button = (text, onclick, props = {}) => h('button', { type: 'button', onclick, ...props }, text);
 
+/** @type {WeakMap<HTMLElement, number>} the timer of each update that `show` has postponed */
+const postponed = new WeakMap();
+
 /**
  * Replaces a node's children, unless they are unchanged. That preserves focus, selection and hover state.
+ * The update is postponed while a link or button among them is pressed, because replacing it would lose the click.
  * @param {HTMLElement} parent
  * @param {Parts[]} parts
  */
 function show(parent, ...parts) {
+  clearTimeout(postponed.get(parent));
+  if (parent.querySelector('a:active, button:active')) {
+    postponed.set(parent, setTimeout(() => show(parent, ...parts), 50));
+    return;
+  }
   const fresh = h('div', {}, ...parts);
   if (fresh.innerHTML === parent.innerHTML) return;
   const focus = parent.contains(document.activeElement) && document.activeElement?.getAttribute('href');
