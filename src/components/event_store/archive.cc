@@ -69,12 +69,17 @@ absl::Status ExportStore(const EventStore& store,
   EVENTLOG_RETURN_IF_ERROR(CheckUsable(state));
   EVENTLOG_ASSIGN_OR_RETURN(StoreView view, state->View());
   EVENTLOG_RETURN_IF_ERROR(visit({.content = ArchiveBegin{!view.gaps.empty()}}));
-  // An erasure moves the command IDs of its events to the end of the store.
-  bool may_move_ids = !view.unfinished.empty();
-  for (int64_t begin = 0;; may_move_ids = false) {
+  // An erasure moves the command IDs of its events to the end of the store. So the export continues
+  // with the newer records until it has read a range from which nothing was removed meanwhile.
+  for (int64_t begin = 0;;) {
     EVENTLOG_RETURN_IF_ERROR(ExportFrom(begin, state, view, visit));
     EVENTLOG_ASSIGN_OR_RETURN(StoreView now, state->View());
-    if (!may_move_ids && now.last_erasure == view.last_erasure) break;
+    if (view.unfinished.empty() && now.last_erasure == view.last_erasure) break;
+    if (begin > 0) {
+      EVENTLOG_ASSIGN_OR_RETURN(const bool has_all,
+                                HasAllRecords(state->topic(), begin, view.head + 1));
+      if (has_all) break;
+    }
     begin = view.head + 1;
     view = std::move(now);
   }

@@ -33,23 +33,72 @@ absl::Status PageReader::ReadCurrent(const EventRange& range) {
   EVENTLOG_ASSIGN_OR_RETURN(StoreView view, store_->View());
   EVENTLOG_RETURN_IF_ERROR(mode_ == Mode::kPoll ? view.CheckPosition("the checkpoint", range.after)
                                                 : view.CheckKept("after", range.after));
+  EVENTLOG_RETURN_IF_ERROR(ReadAt(view, range));
   for (;;) {
-    EVENTLOG_RETURN_IF_ERROR(ReadAt(view, range));
     EVENTLOG_ASSIGN_OR_RETURN(StoreView now, store_->View());
     if (now.last_erasure == view.last_erasure) return absl::OkStatus();
-    // A full page does not depend on the head. Without erased events, it is valid in the new view.
-    if (!range.backwards && !page_->caught_up() && now.head > view.head) {
-      EVENTLOG_ASSIGN_OR_RETURN(const auto erased, ErasuresBetween(store_->topic(), view, now));
-      const auto is_erased = [&erased](const EventView& event) { return erased.Include(event); };
-      if (std::none_of(page_->begin(), page_->end(), is_erased)) return absl::OkStatus();
-    }
+    EVENTLOG_ASSIGN_OR_RETURN(const bool is_valid, Update(view, now, range));
+    if (is_valid) return absl::OkStatus();
     view = std::move(now);
   }
+}
+
+// Reading the whole page again would never succeed while erasures keep beginning. So this drops the
+// erased events and adds the newer ones, whose short range usually shows that nothing was removed.
+absl::StatusOr<bool> PageReader::Update(const StoreView& view, const StoreView& now,
+                                        const EventRange& range) {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto erased, ErasuresBetween(store_->topic(), view, now));
+  const std::size_t dropped = std::erase_if(page_->events_, [&erased](const EventView& event) {
+    return IsEvent(*event.record_) && erased.Include(event);
+  });
+  const bool is_truncated = now.head <= view.head;  // by a repair
+  if (is_truncated || (dropped > 0 && !page_->caught_up_)) {
+    EVENTLOG_RETURN_IF_ERROR(ReadAt(now, range));
+    return false;
+  }
+  const bool reaches_head = (range.backwards || page_->caught_up_) && range.before > view.head + 1;
+  if (!reaches_head) return true;
+  EventRange newer = range;
+  newer.after = std::max(range.after, view.head);
+  EVENTLOG_RETURN_IF_ERROR(range.backwards ? PrependNewer(now, newer) : AppendNewer(now, newer));
+  page_->next_.limit = range.limit;
+  if (range.backwards) page_->next_.after = range.after;
+  return HasAllRecords(store_->topic(), view.head + 1, now.head + 1);
+}
+
+absl::Status PageReader::AppendNewer(const StoreView& view, EventRange newer) {
+  const std::vector<EventView> older = std::exchange(page_->events_, {});
+  newer.limit = std::max<int64_t>(newer.limit - std::ssize(older), 0);
+  bytes_ = 0;
+  for (const EventView& event : older) bytes_ += event.data().size();
+  EVENTLOG_RETURN_IF_ERROR(Fill(view, newer));
+  page_->events_.insert(page_->events_.begin(), older.begin(), older.end());
+  return absl::OkStatus();
+}
+
+absl::Status PageReader::PrependNewer(const StoreView& view, const EventRange& newer) {
+  std::vector<EventView>& events = page_->events_;
+  const std::vector<EventView> older = std::exchange(events, {});
+  const bool had_caught_up = page_->caught_up_;
+  const int64_t older_next = page_->next_.before;
+  bytes_ = 0;
+  EVENTLOG_RETURN_IF_ERROR(Fill(view, newer));
+  if (!page_->caught_up_) return absl::OkStatus();  // the newer events fill the page
+  const int64_t kept = std::min<int64_t>(newer.limit - std::ssize(events), std::ssize(older));
+  events.insert(events.end(), older.begin(), older.begin() + kept);
+  const bool keeps_all = kept == std::ssize(older);
+  page_->caught_up_ = keeps_all && had_caught_up;
+  page_->next_.before = keeps_all ? older_next : events.back().position();
+  return absl::OkStatus();
 }
 
 absl::Status PageReader::ReadAt(const StoreView& view, const EventRange& range) {
   Clear(page_);
   chunks_ = bytes_ = 0;
+  return Fill(view, range);
+}
+
+absl::Status PageReader::Fill(const StoreView& view, const EventRange& range) {
   std::vector<EventView>& events = page_->events_;
   const int64_t end = std::min(range.before, view.head + 1);
   ManagedRead read = {.any = any_,

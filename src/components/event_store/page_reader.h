@@ -28,6 +28,13 @@ class PageReader {
 
  private:
   absl::Status ReadCurrent(const EventRange& range);
+  // Turns a page that was read through `view` into one of the later view `now`. Returns false if
+  // the caller must check that `now` is still valid.
+  absl::StatusOr<bool> Update(const StoreView& view, const StoreView& now, const EventRange& range);
+  absl::Status AppendNewer(const StoreView& view, EventRange newer);
+  absl::Status PrependNewer(const StoreView& view, const EventRange& newer);
+  // Fills a page that has no events, and keeps the records that it holds.
+  absl::Status Fill(const StoreView& view, const EventRange& range);
   absl::Status ReadChunk(const StoreView& view, ManagedRead* read);
 
   Store* const store_;

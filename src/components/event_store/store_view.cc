@@ -65,6 +65,16 @@ absl::StatusOr<ErasureNotices> ErasuresBetween(const ManagedTopic& topic, const 
   return found;
 }
 
+absl::StatusOr<bool> HasAllRecords(const ManagedTopic& topic, int64_t begin, int64_t end) {
+  const RecordSelector all;
+  int64_t missing = end - begin;
+  EVENTLOG_RETURN_IF_ERROR(ForEachRecord(topic, {{&all, 1}, begin, end}, [&](const RecordView&) {
+    --missing;
+    return absl::OkStatus();
+  }));
+  return missing <= 0;
+}
+
 absl::StatusOr<StoreView> ViewTracker::Current(int64_t commit_end) {
   StoreView view;
   {

@@ -21,7 +21,8 @@ struct RestoreGap {
 };
 
 // The store as of one position. What was read through it is valid only if a view from after the
-// read has the same last_erasure, because a later erasure may have removed some of its events.
+// read has the same last_erasure, because a later erasure may have removed some of its events, or
+// if the range that was read still has all its records.
 struct StoreView {
   int64_t head = kStartPosition;          // the last position of a commit
   int64_t last_erasure = kStartPosition;  // the position of the last erasure notice
@@ -42,6 +43,10 @@ struct StoreView {
 // Returns the erasures that began between two views. May block on disk reads.
 absl::StatusOr<ErasureNotices> ErasuresBetween(const ManagedTopic& topic, const StoreView& earlier,
                                                const StoreView& later);
+
+// Returns whether every position in [begin, end) has a record. If so, no erasure has affected an
+// earlier read of them. Reads them all, so the range should be short. May block on disk reads.
+absl::StatusOr<bool> HasAllRecords(const ManagedTopic& topic, int64_t begin, int64_t end);
 
 // Thread-safe.
 class ViewTracker {
