@@ -28,8 +28,11 @@
 #include "support/temp_dir.h"
 
 #ifdef __SANITIZE_THREAD__
-// Two tests run destructors in a signal handler on purpose, as exit does.
-extern "C" const char* __tsan_default_options() { return "report_signal_unsafe=0"; }
+// Two tests run destructors in a signal handler on purpose, as exit does, and exit without joining
+// the library's threads.
+extern "C" const char* __tsan_default_options() {
+  return "report_signal_unsafe=0:report_thread_leaks=0";
+}
 #endif
 
 namespace eventlog::test {
