@@ -1,7 +1,10 @@
 // A sample of the campaign that covers every cell of the table. `./dev torture --only modes` runs
 // random combinations.
+#include <algorithm>
+
 #include "support/catch.h"
 #include "support/memory_directory.h"
+#include "support/sanitizer.h"
 #include "support/temp_dir.h"
 #include "system/modes/campaign.h"
 
@@ -21,8 +24,18 @@ std::string Run(Deployment deployment, Rows rows, uint64_t seed) {
   if (const auto memory = MemoryDirectory()) setenv("TMPDIR", memory->c_str(), /*overwrite=*/0);
   const TempDir directory;
   Coverage coverage;
-  return RunCampaign(
-      Plan::WithAllFaults(deployment, rows.first, rows.last, seed, directory / "run"), &coverage);
+  Plan plan = Plan::WithAllFaults(deployment, rows.first, rows.last, seed, directory / "run");
+  const std::vector<std::size_t> features = plan.features;
+  // Each of the four processes of a shared log runs every workload and reads what all of them
+  // write. Under ThreadSanitizer, two cores sustain only a few workloads at a time.
+  const std::ptrdiff_t batch_size =
+      kHasThreadSanitizer && deployment == Deployment::kShared ? 4 : std::ssize(features);
+  for (auto next = features.begin(); next != features.end(); next += std::ssize(plan.features)) {
+    plan.features.assign(next, next + std::min(batch_size, features.end() - next));
+    std::string violation = RunCampaign(plan, &coverage);
+    if (!violation.empty()) return violation;
+  }
+  return "";
 }
 
 TEST_CASE("the sample has every feature") {
