@@ -70,7 +70,7 @@ absl::Status ExportStore(const EventStore& store,
   EVENTLOG_ASSIGN_OR_RETURN(StoreView view, state->View());
   EVENTLOG_RETURN_IF_ERROR(visit({.content = ArchiveBegin{!view.gaps.empty()}}));
   // An erasure moves the command IDs of its events to the end of the store. So the export continues
-  // with the newer records until it has read a range from which nothing was removed meanwhile.
+  // with the newer records until no record is removed from a range while it reads that range.
   for (int64_t begin = 0;;) {
     EVENTLOG_RETURN_IF_ERROR(ExportFrom(begin, state, view, visit));
     EVENTLOG_ASSIGN_OR_RETURN(StoreView now, state->View());
