@@ -127,8 +127,10 @@ def test_jobs_that_a_deployment_interrupts_run_concurrently_again(
             if older_than == 0:
                 print('stopping')
         RunningJobs.exempt = exempt
-        jobs = eventlog.open(directory).queue('jobs', backoff=0.001)
-        jobs.run(lambda job: time.sleep(1000), {mode})
+        def handle(job):
+            os.write(1, b'started\\n')  # in one write, unlike print
+            time.sleep(1000)
+        eventlog.open(directory).queue('jobs', backoff=0.001).run(handle, {mode})
     """
     with eventlog.open(directory) as log:
         for _ in range(3):
@@ -136,6 +138,8 @@ def test_jobs_that_a_deployment_interrupts_run_concurrently_again(
         for _ in range(2):
             worker = processes.start(code)
             eventually(lambda: log.queue("jobs").counts().running == 3)
+            # The log counts a job as running before the worker has received it.
+            assert [worker.line() for _ in range(3)] == ["started"] * 3
             worker.terminate()
             while worker.line() != "stopping":
                 assert worker.poll() is None
