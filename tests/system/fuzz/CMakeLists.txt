@@ -63,6 +63,7 @@ endif()
 if(NOT EVENTLOG_BUILD_FUZZERS)
   eventlog_test(fuzz replay_test.cc ${corpus} ${shared} ${targets})
   target_link_libraries(fuzz_tests PRIVATE eventlog_replication ${components})
+  eventlog_unity(fuzz_tests)
   return()
 endif()
 
