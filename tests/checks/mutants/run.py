@@ -10,9 +10,9 @@ remove ("- "), its replacement ("+ "), and the ctest name of the test that must 
 occur exactly once in the file, ignoring differences in whitespace and line breaks.
 
 Prints one line per row. Fails if a test fails without its mutant, a text does not occur exactly
-once, a mutant does not build (warnings are errors), or a mutant survives. A test that hangs counts
-as failed: it may take five times as long as without the mutant, and at least 20 s. JOBS limits the
-number of parallel compilers. The copy is in build-mutants/.
+once, a mutant does not build, or a mutant survives. A test that hangs counts as failed: it may take
+five times as long as without the mutant, and at least 20 s. JOBS limits the number of parallel
+compilers. The copy is in build-mutants/.
 """
 import hashlib
 import os
