@@ -99,7 +99,7 @@ absl::Status KafkaConsumer::AwaitGroup() {
 }
 
 void KafkaConsumer::OnRebalance(rd_kafka_event_t* event) {
-  const rd_kafka_topic_partition_list_t* const list = rd_kafka_event_topic_partition_list(event);
+  rd_kafka_topic_partition_list_t* const list = rd_kafka_event_topic_partition_list(event);
   if (rd_kafka_event_error(event) != RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS) {
     revoked_ = PartitionsOf(list);
     if (revoked_.empty()) Release();
@@ -110,6 +110,12 @@ void KafkaConsumer::OnRebalance(rd_kafka_event_t* event) {
   // the consumer is leaving the group.
   is_cooperative_ = std::string_view(rd_kafka_rebalance_protocol(client_->get())) != "EAGER";
   for (TopicPartition& partition : PartitionsOf(list)) assigned_[std::move(partition)] = {};
+  for (int i = 0; resolves_start() && !closed_ && i < list->cnt; ++i) {
+    const TopicPartition partition = {list->elems[i].topic, list->elems[i].partition};
+    const auto start = CommittedOrReset(partition);
+    if (!start.ok()) break;  // the rebalance must complete, and librdkafka retries the lookups
+    assigned_[partition].position = list->elems[i].offset = *start;
+  }
   if (is_cooperative_) {
     rd_kafka_error_destroy(rd_kafka_incremental_assign(client_->get(), list));
   } else {
@@ -131,6 +137,10 @@ void KafkaConsumer::Forget(const TopicPartition& partition) {
   const auto state = assigned_.find(partition);
   if (state == assigned_.end()) return;
   std::erase_if(arrived_, [state](const Arrived& arrived) { return arrived.state == state; });
+  // librdkafka would keep the partition paused when it is assigned again.
+  if (state->second.paused) {
+    rd_kafka_resume_partitions(client_->get(), ListOf(std::vector{partition}).get());
+  }
   assigned_.erase(state);
 }
 
@@ -193,6 +203,24 @@ absl::Status KafkaConsumer::Remove(const std::vector<TopicPartition>& partitions
   return absl::OkStatus();
 }
 
+absl::Status KafkaConsumer::Reassign(const TopicPartitionOffset& to) {
+  constexpr char kWhat[] = "seeking";
+  const PartitionList list = ListOf({&to, 1});
+  if (is_cooperative_) {
+    EVENTLOG_RETURN_IF_ERROR(
+        client_->StatusOf(rd_kafka_incremental_unassign(client_->get(), list.get()), kWhat));
+    return client_->StatusOf(rd_kafka_incremental_assign(client_->get(), list.get()), kWhat);
+  }
+  // The eager protocol can only replace the whole assignment.
+  arrived_.clear();
+  for (const auto& [other, state] : assigned_) {
+    if (other == TopicPartition{to.topic, to.partition}) continue;
+    rd_kafka_topic_partition_list_add(list.get(), other.topic.c_str(), other.partition)->offset =
+        state.position.value_or(RD_KAFKA_OFFSET_INVALID);
+  }
+  return client_->StatusOf(rd_kafka_assign(client_->get(), list.get()), kWhat);
+}
+
 absl::Status KafkaConsumer::Assign(std::vector<TopicPartition> partitions) {
   EVENTLOG_RETURN_IF_ERROR(CheckOpen());
   if (!options_.topics.empty()) {
@@ -227,8 +255,8 @@ absl::Status KafkaConsumer::Assign(std::vector<TopicPartition> partitions) {
   if (uncommitted_ && options_.auto_commit_interval != absl::InfiniteDuration()) {
     EVENTLOG_RETURN_IF_ERROR(CommitPositions());
   }
-  const OffsetSpec from = StartWithoutGroup();
-  EVENTLOG_RETURN_IF_ERROR(Add(added, has_group() ? nullptr : &from));
+  const OffsetSpec from = has_group() ? OffsetSpec::Committed() : StartWithoutGroup();
+  EVENTLOG_RETURN_IF_ERROR(Add(added, resolves_start() ? &from : nullptr));
   return Remove(removed);
 }
 

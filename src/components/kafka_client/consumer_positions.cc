@@ -61,6 +61,10 @@ absl::Status KafkaConsumer::MoveTo(PartitionStates::iterator state, int64_t offs
         rd_kafka_seek_partitions(client_->get(), list.get(), kRequestTimeoutMs);
     EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(error, "seeking"));
     const rd_kafka_resp_err_t moved = list->elems[0].err;
+    if (moved == RD_KAFKA_RESP_ERR__STATE && options_.auto_offset_reset == AutoOffsetReset::kNone) {
+      EVENTLOG_RETURN_IF_ERROR(Reassign(to));  // the partition may have stopped
+      break;
+    }
     // A seek fails right after an assignment, until librdkafka starts fetching the partition.
     if (moved != RD_KAFKA_RESP_ERR__STATE || Now() >= deadline) {
       EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(moved, "seeking"));
@@ -70,6 +74,23 @@ absl::Status KafkaConsumer::MoveTo(PartitionStates::iterator state, int64_t offs
   }
   state->second.position = offset;
   state->second.end.reset();
+  state->second.stopped = false;
+  return absl::OkStatus();
+}
+
+absl::Status KafkaConsumer::RestartStoppedPartitions() {
+  for (auto state = assigned_.begin(); state != assigned_.end(); ++state) {
+    if (!state->second.stopped || state->second.paused) continue;
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t position, Position(state->first));
+    const absl::Status valid = Lookup(state->first, OffsetSpec::At(position)).status();
+    if (ReasonOf(valid) == ErrorReason::kBeyondHighWatermark) {
+      return internal::WithActualOffset(
+          MakeError(ErrorReason::kLogTruncated, std::string(valid.message())),
+          *ActualOffset(valid));
+    }
+    EVENTLOG_RETURN_IF_ERROR(valid);
+    EVENTLOG_RETURN_IF_ERROR(MoveTo(state, position));
+  }
   return absl::OkStatus();
 }
 

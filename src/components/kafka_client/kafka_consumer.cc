@@ -135,7 +135,10 @@ absl::Status KafkaConsumer::Poll(absl::Duration timeout, ConsumerRecords* record
   EVENTLOG_RETURN_IF_ERROR(CommitWhenDue());
   if (Now() >= next_subscription_update_)
     EVENTLOG_RETURN_IF_ERROR(UpdateSubscription(/*is_first=*/false));
+  // The records of other partitions must not hide the error of a stopped one.
+  if (std::exchange(had_records_, false)) EVENTLOG_RETURN_IF_ERROR(RestartStoppedPartitions());
   Collect(timeout);
+  had_records_ = !arrived_.empty();
   absl::Status status;
   if (arrived_.empty()) {
     if (woken_up_.exchange(false)) {
@@ -150,6 +153,8 @@ absl::Status KafkaConsumer::Poll(absl::Duration timeout, ConsumerRecords* record
       }
       internal::ConsumerRecordsAccess::SetRevoked(records, revoked_);
       has_reported_revoked_ = true;
+    } else if (has_stopped_partition()) {
+      status = RestartStoppedPartitions();
     } else if (timeout > absl::ZeroDuration() && !caught_up()) {
       status = CheckClusterReachable();
     }
@@ -164,7 +169,8 @@ void KafkaConsumer::Collect(absl::Duration timeout) {
   const auto most = static_cast<std::size_t>(options_.max_poll_records);
   while (arrived_.size() < most && revoked_.empty() && failure_.ok() && !woken_up_ &&
          session_->is_open()) {
-    const absl::Duration left = arrived_.empty() ? deadline - Now() : absl::ZeroDuration();
+    const bool waits = arrived_.empty() && !has_stopped_partition();
+    const absl::Duration left = waits ? deadline - Now() : absl::ZeroDuration();
     if (TakeEvent(std::clamp(left, absl::ZeroDuration(), kMaxWait))) continue;
     if (left <= absl::ZeroDuration() || (options_.until.has_value() && caught_up())) return;
   }
@@ -228,12 +234,12 @@ void KafkaConsumer::OnError(rd_kafka_event_t* event) {
       state->second.end = std::min(partition->offset, state->second.until.value_or(INT64_MAX));
       return;
     }
-    case RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET:
-      failure_ = internal::MakeError(
-          ErrorReason::kBelowLogStart,
-          fmt::format("{}: there is no committed offset to start from, or its records were deleted",
-                      where));
+    case RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET: {
+      // The event may be older than a Seek, so Poll checks the position before it fails.
+      const auto state = assigned_.find({partition->topic, partition->partition});
+      if (state != assigned_.end()) state->second.stopped = true;
       return;
+    }
     case RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART:
     case RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION:
       // The deletion of a topic that the consumer reads through a pattern is not an error.
@@ -304,6 +310,13 @@ bool KafkaConsumer::caught_up() const {
   });
 }
 
+bool KafkaConsumer::has_stopped_partition() const {
+  return options_.auto_offset_reset == AutoOffsetReset::kNone &&
+         std::any_of(assigned_.begin(), assigned_.end(), [](const auto& entry) {
+           return entry.second.stopped && !entry.second.paused;
+         });
+}
+
 void KafkaConsumer::Wakeup() {
   if (closed_ || session_->Forked()) return;
   woken_up_ = true;
@@ -325,7 +338,8 @@ absl::StatusOr<int> KafkaConsumer::ReadyFd() {
 void KafkaConsumer::UpdateReadiness() {
   if (!ready_.has_value()) return;
   ready_->Lower();
-  if (rd_kafka_queue_length(queue_.get()) > 0 || !revoked_.empty() || !failure_.ok() || woken_up_) {
+  if (rd_kafka_queue_length(queue_.get()) > 0 || !revoked_.empty() || !failure_.ok() || woken_up_ ||
+      has_stopped_partition()) {
     ready_->Raise();
   }
 }

@@ -56,6 +56,7 @@ class KafkaConsumer final : public internal::ClusterConsumer {
     std::optional<int64_t> until = {};
     std::optional<int64_t> end = {};  // set when the end of the partition was reached
     bool paused = false;
+    bool stopped = false;  // librdkafka found no valid position, and auto_offset_reset is kNone
   };
   using PartitionStates = std::map<TopicPartition, PartitionState>;
   // A record, and the event that owns its bytes.
@@ -69,6 +70,11 @@ class KafkaConsumer final : public internal::ClusterConsumer {
   KafkaConsumer(std::shared_ptr<Session> session, ConsumerOptions options);
   bool has_group() const { return !options_.group.empty(); }
   bool is_member() const { return has_group() && !options_.topics.empty(); }
+  // Whether the start offset of a partition is resolved when it is assigned. librdkafka does that
+  // later, and kLatest would then skip the records that were appended in between.
+  bool resolves_start() const {
+    return !has_group() || options_.auto_offset_reset == AutoOffsetReset::kLatest;
+  }
   absl::Status CheckOpen() const;
   Configs OwnConfigs() const;
   absl::Status Start();
@@ -86,10 +92,12 @@ class KafkaConsumer final : public internal::ClusterConsumer {
   // Unassigns the partitions in revoked_.
   void Release();
   OffsetSpec StartWithoutGroup() const;
-  // Assigns `partitions` and starts reading them at `*from`. `from` is null if the consumer has a
-  // group; it then resumes at the group's committed offsets.
+  // Assigns `partitions` and starts reading them at `*from`. If `from` is null, librdkafka
+  // looks up the group's committed offsets in the background.
   absl::Status Add(const std::vector<TopicPartition>& partitions, const OffsetSpec* from);
   absl::Status Remove(const std::vector<TopicPartition>& partitions);
+  // Assigns a partition again, at an offset. Only this restarts a stopped partition.
+  absl::Status Reassign(const TopicPartitionOffset& to);
   void Forget(const TopicPartition& partition);
   absl::StatusOr<PartitionStates::iterator> Find(const TopicPartition& partition);
 
@@ -104,6 +112,7 @@ class KafkaConsumer final : public internal::ClusterConsumer {
   void Deliver(ConsumerRecords* records);
   absl::Status CheckClusterReachable();
   bool caught_up() const;
+  bool has_stopped_partition() const;
   void UpdateReadiness();
 
   // --- positions (consumer_positions.cc)
@@ -111,6 +120,8 @@ class KafkaConsumer final : public internal::ClusterConsumer {
   absl::StatusOr<int64_t> Lookup(const TopicPartition& partition, const OffsetSpec& spec);
   // Returns the committed offset, or else the offset that auto_offset_reset selects.
   absl::StatusOr<int64_t> CommittedOrReset(const TopicPartition& partition);
+  // Fails if the position of a stopped partition is still invalid, and otherwise restarts it.
+  absl::Status RestartStoppedPartitions();
   absl::Status CommitWhenDue();
 
   const std::shared_ptr<Session> session_;
@@ -130,6 +141,7 @@ class KafkaConsumer final : public internal::ClusterConsumer {
   bool has_joined_ = false;
   bool closed_ = false;
   bool uncommitted_ = false;
+  bool had_records_ = false;  // in the previous Poll
   absl::Duration next_commit_ = absl::InfiniteDuration();
   absl::Duration next_subscription_update_ = absl::ZeroDuration();
   absl::Duration next_check_ = absl::ZeroDuration();

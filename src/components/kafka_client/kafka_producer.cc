@@ -27,6 +27,7 @@ absl::StatusOr<ProducerRecord> KafkaProducer::Route(const KafkaTopic& topic,
   if (record.partition == kAnyPartition && options_.partitioner) {
     const internal::CallbackScope scope;
     routed.partition = options_.partitioner(topic.name(), record, topic.partitions());
+    EVENTLOG_RETURN_IF_ERROR(topic.CheckPartition(routed.partition));
   }
   EVENTLOG_RETURN_IF_ERROR(topic.Check(routed));
   return routed;

@@ -27,6 +27,7 @@ class KafkaTopic final : public internal::ClusterTopic {
   // Validates a record. Fails with Unimplemented for a conditional append, and otherwise like
   // internal::CheckRecord.
   absl::Status Check(const ProducerRecord& record) const;
+  absl::Status CheckPartition(int32_t partition) const;
 
   int32_t partitions() const override { return partitions_; }
   absl::StatusOr<RecordMetadata> Append(const ProducerRecord& record) override;
@@ -40,8 +41,6 @@ class KafkaTopic final : public internal::ClusterTopic {
   absl::Status Compact() override;
 
  private:
-  absl::Status CheckPartition(int32_t partition) const;
-
   const std::shared_ptr<Session> session_;
   Sender* const sender_;
   const std::string name_;

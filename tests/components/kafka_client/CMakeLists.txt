@@ -16,7 +16,7 @@ target_link_libraries(kafka_client_tests PRIVATE
 add_dependencies(kafka_client_tests eventlog_tool)
 
 # Tests of OpenKafka, which returns a Log backed by a cluster.
-eventlog_test(open_kafka open_kafka_test.cc pages_test.cc)
+eventlog_test(open_kafka consumer_test.cc open_kafka_test.cc pages_test.cc producer_test.cc)
 target_link_libraries(open_kafka_tests PRIVATE eventlog_kafka_client eventlog::kafka)
 add_test(NAME "open_kafka: the OpenKafka tests pass against Apache Kafka"
   COMMAND ${PROJECT_SOURCE_DIR}/tests/components/kafka/apache_kafka_test.sh

@@ -11,28 +11,13 @@
 #include <thread>
 #include <vector>
 
+#include "components/kafka_client/read_values.h"
 #include "components/kafka_client/test_cluster.h"
 #include "kafka_client/kafka_cluster.h"
 #include "support/catch.h"
 
 namespace eventlog::test {
 namespace {
-
-constexpr absl::Duration kTimeout = absl::Seconds(30);
-
-// Returns the values of the next `count` records, or fewer after a timeout.
-std::vector<std::string> Read(Consumer* consumer, std::size_t count) {
-  std::vector<std::string> values;
-  ConsumerRecords records;
-  const absl::Time deadline = absl::Now() + kTimeout;
-  while (values.size() < count && absl::Now() < deadline) {
-    const absl::Status polled = consumer->Poll(absl::Seconds(1), &records);
-    INFO(polled);
-    REQUIRE(polled.ok());
-    for (const RecordView& record : records) values.emplace_back(record.value());
-  }
-  return values;
-}
 
 TEST_CASE("records appended to a cluster are read back unchanged", "[as-kafka]") {
   const Cluster cluster;
