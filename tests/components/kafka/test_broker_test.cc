@@ -6,12 +6,14 @@
 #include "components/kafka/client.h"
 #include "components/kafka/http.h"
 #include "components/kafka/requests.h"
+#include "components/kafka/sample_request.h"
 #include "eventlog/kafka_server.h"
 #include "kafka/protocol/admin_messages.h"
 #include "kafka/protocol/cluster_messages.h"
 #include "kafka/protocol/consumer_group_messages.h"
 #include "kafka/protocol/data_messages.h"
 #include "kafka/protocol/group_messages.h"
+#include "kafka/protocol/requests.h"
 #include "kafka/protocol/transaction_messages.h"
 #include "support/catch.h"
 
@@ -52,6 +54,22 @@ HeartbeatRequest JoinClassic(Client* client, const std::string& group) {
 }
 
 }  // namespace
+
+TEST_CASE("every version of every API returns an injected error and is recorded", "[kafka]") {
+  TestBroker broker;
+  Client client(broker.address());
+  for (const Api& api : kApis) {
+    for (const int16_t version : VersionsOf(api)) {
+      CAPTURE(api.name, version);
+      broker.Inject({.api = std::string(api.name), .error = "REQUEST_TIMED_OUT"});
+      CHECK(CallWithSample(&client, api, version, {"x"}) == Errors{ErrorCode::kRequestTimedOut});
+      const KafkaRequest recorded = broker.Requests(api.name).back();
+      CHECK(recorded.version == version);
+      CHECK(nlohmann::json::parse(recorded.body).is_object());
+    }
+  }
+  CHECK_FALSE(broker.log().DescribeTopic("x").ok());
+}
 
 TEST_CASE("an injected fault applies only to the requests that match its filters", "[kafka]") {
   TestBroker broker;

@@ -630,4 +630,27 @@ TEST_CASE("a transactional producer continues after a reset, without its earlier
   CHECK(Producer(broker->address(), "tx").producer().producer_epoch == 0);
 }
 
+TEST_CASE("DescribeProducers reports the last sequence number and the open transaction",
+          "[kafka][not-leader]") {
+  TestBroker broker;
+  broker.Append("t", {.value = "plain"});
+  Producer producer(broker.address(), "id");
+  for (const char* value : {"a", "b", "c"}) REQUIRE(producer.Send("t", value) == ErrorCode::kNone);
+  const auto describe = [&](int32_t partition) {
+    const DescribeProducersRequest request = {{{.name = "t", .partitions = {partition}}}};
+    return producer.client()
+        ->Call<DescribeProducersResponse>(request, 0)
+        .topics.at(0)
+        .partitions.at(0);
+  };
+  const auto active = describe(0).active_producers;
+  REQUIRE(active.size() == 1);
+  CHECK(active[0].producer_id == producer.producer().producer_id);
+  CHECK(active[0].last_sequence == 2);
+  CHECK(active[0].current_txn_start_offset == 1);
+  REQUIRE(producer.End(/*commits=*/true) == ErrorCode::kNone);
+  CHECK(describe(0).active_producers.at(0).current_txn_start_offset == -1);
+  CHECK(describe(1).error_code == ErrorCode::kUnknownTopicOrPartition);
+}
+
 }  // namespace eventlog::kafka

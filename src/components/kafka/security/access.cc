@@ -155,8 +155,9 @@ ErrorCode RequestAuthorizer::CheckAll(const Request& request) const {
     }
   }
   if constexpr (requires { request.transactions; }) {
-    // Only brokers send a list of transactions, so it requires a cluster permission.
+    // Only brokers send a list of transactions, so it requires only a cluster permission.
     needs_cluster = !request.transactions.empty();
+    if (needs_cluster) named.clear();
   }
   if (needs_cluster) named.emplace_back(AclResource::kCluster, kClusterName);
   for (const auto& [type, name] : named) {
