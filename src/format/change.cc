@@ -48,10 +48,12 @@ absl::StatusOr<Change> DecodeLogStarts(ByteReader* reader) {
 absl::StatusOr<Change> DecodeQueues(ByteReader* reader) {
   std::vector<ShareSnapshot> queues;
   while (reader->remaining() > 0) {
-    ShareSnapshot& queue = queues.emplace_back();
-    EVENTLOG_ASSIGN_OR_RETURN(queue.key, DecodeShareStateKey(reader->ReadString()));
-    EVENTLOG_ASSIGN_OR_RETURN(queue.unfinished, DecodeShareRanges(reader->ReadString()));
+    const std::string_view key = reader->ReadString();
+    const std::string_view ranges = reader->ReadString();
     if (!reader->ok()) return Corrupt(kWhat, "the state of a work queue is truncated");
+    ShareSnapshot& queue = queues.emplace_back();
+    EVENTLOG_ASSIGN_OR_RETURN(queue.key, DecodeShareStateKey(key));
+    EVENTLOG_ASSIGN_OR_RETURN(queue.unfinished, DecodeShareRanges(ranges));
   }
   return queues;
 }

@@ -24,6 +24,7 @@ struct LaterGroup {
   uint64_t sequence = 0;
   uint64_t file = 0;
   std::size_t position = 0;
+  std::vector<JournalFrame> frames = {};
 };
 
 class JournalReader {
@@ -177,7 +178,7 @@ absl::StatusOr<std::vector<LaterGroup>> JournalReader::FindLaterGroups(uint64_t*
       EVENTLOG_RETURN_IF_ERROR(CheckGeneration(here, file.number, at));
       auto group = DecodeGroup(here, checkpoint_.generation, checkpoint_.log_id);
       if (!group.ok() || group->sequence < sequence_) continue;
-      later.push_back({group->sequence, file.number, at});
+      later.push_back({group->sequence, file.number, at, std::move(group->frames)});
       *proven_upto = std::max(*proven_upto, group->synced_upto);
     }
   }
@@ -240,13 +241,7 @@ absl::Status JournalReader::Damaged() const {
 void JournalReader::AddLost(const std::vector<LaterGroup>& groups, uint64_t proven_upto) {
   for (const LaterGroup& lost : groups) {
     if (lost.sequence > proven_upto) break;
-    const auto file = std::find_if(files_.begin(), files_.end(), [&lost](const LoadedFile& each) {
-      return each.number == lost.file;
-    });
-    const auto group =
-        DecodeGroup(file->bytes.substr(lost.position), checkpoint_.generation, checkpoint_.log_id);
-    if (!group.ok()) continue;
-    contents_->lost.insert(contents_->lost.end(), group->frames.begin(), group->frames.end());
+    contents_->lost.insert(contents_->lost.end(), lost.frames.begin(), lost.frames.end());
   }
 }
 

@@ -3,9 +3,12 @@
 #include <string>
 #include <utility>
 
+#include "catalog/checkpoint_file.h"
 #include "components/replication/machines.h"
 #include "eventlog/errors.h"
 #include "eventlog/testing/fault_file_system.h"
+#include "format/file_names.h"
+#include "format/leader_epoch.h"
 #include "support/catch.h"
 
 namespace eventlog::test {
@@ -160,6 +163,22 @@ TEST_CASE("Replica::Open fails with DataLoss if a stored entry is older than its
     REQUIRE(log.OpenTopic("cuts")->Append({.value = entry}).ok());
   }
   CHECK(absl::IsDataLoss(machines.TryOpen(&machines.disks[0], "a", "").status()));
+}
+
+TEST_CASE("a replica whose elected epoch is one that backups use is not treated as restored",
+          "[replication]") {
+  Machines machines;
+  FileSystem* const disk = &machines.disks[0];
+  REQUIRE(machines.Open(disk, "a").AwaitLeadership(absl::Seconds(10)).ok());
+  internal::Checkpoint checkpoint = *internal::ReadCheckpoint(disk, "log");
+  checkpoint.leader_epoch = internal::kEpochsPerBlock;
+  REQUIRE(internal::ReplaceFile(disk, internal::CheckpointPath("log"),
+                                internal::EncodeCheckpoint(checkpoint))
+              .ok());
+  machines.Open(disk, "a", /*leader=*/"b");
+  const internal::Checkpoint recovered = *internal::ReadCheckpoint(disk, "log");
+  CHECK(recovered.generation > checkpoint.generation);
+  CHECK(recovered.leader_epoch == checkpoint.leader_epoch);
 }
 
 }  // namespace

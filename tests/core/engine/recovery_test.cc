@@ -3,6 +3,7 @@
 #include <map>
 
 #include "base/error.h"
+#include "core/format/fixtures.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/memory_file_system.h"
@@ -284,6 +285,23 @@ TEST_CASE("Open rejects a catalog that is older than the other files", "[engine]
   CHECK(ReasonOf(refused) == ErrorReason::kCorruptData);
   CHECK(refused.message().find("is older than log/") != absl::string_view::npos);
   CHECK((refused.message().find("log/checkpoint") != absl::string_view::npos) == closed);
+}
+
+TEST_CASE("Open rejects a catalog that is older than the arena", "[engine]") {
+  MemoryFileSystem memory;
+  { REQUIRE(OpenLog(&memory).ok()); }
+  const Checkpoint checkpoint = *ReadCheckpoint(&memory, "log");
+  ArenaChunkHeader header = FixtureArenaChunk();
+  header.generation = checkpoint.generation;
+  header.topic_id = 100;
+  const std::string record = FixtureFirstRecord();
+  std::string file(kArenaFileBytes, '\0');
+  const uint64_t chain = StoreArenaChunkHeader(file.data(), header, checkpoint.log_id);
+  StoreLe(file.data() + kPublishedAt, PublishedWord(record.size(), ChainRecord(chain, record)));
+  file.replace(kArenaTableBytes, record.size(), record);
+  REQUIRE(CreateDirectories(&memory, ArenaDirectory("log")).ok());
+  REQUIRE(ReplaceFile(&memory, ArenaPath("log", 0), file).ok());
+  CHECK_THAT(OpenLog(&memory).status().ToString(), Catch::Contains("is older than log/arena"));
 }
 
 TEST_CASE("Open rejects a catalog and a checkpoint from different logs", "[engine]") {

@@ -1,16 +1,19 @@
 eventlog_test(format
   arena_chunk_test.cc
   catalog_file_test.cc
+  change_test.cc
   checkpoint_test.cc
   compression_test.cc
   file_names_test.cc
   format_doc_test.cc
   golden_test.cc
+  growth_history_test.cc
   identity_test.cc
   index_file_test.cc
   journal_group_test.cc
   journal_list_test.cc
   key_index_file_test.cc
+  key_summary_file_test.cc
   leader_epoch_test.cc
   mutation_test.cc
   offset_commit_test.cc

@@ -110,6 +110,9 @@ TEST_CASE("an arena chunk with an invalid size is reported as corrupt", "[format
   CHECK(absl::IsDataLoss(Decode(File(header)).frame.status()));
   header.chunk_bytes = 1;  // smaller than the published bytes
   CHECK(absl::IsDataLoss(Decode(File(header)).frame.status()));
+  std::string file = File();
+  file.replace(kSlot * kArenaSlotBytes + kPublishedAt, 8, Le(PublishedWord(/*bytes=*/0, 1)));
+  CHECK_THAT(Decode(file).frame.status().ToString(), Catch::Contains("out of range"));
 }
 
 TEST_CASE("an arena chunk is corrupt if its published-length field was copied from another chunk",
@@ -121,6 +124,12 @@ TEST_CASE("an arena chunk is corrupt if its published-length field was copied fr
   file.replace(kSlot * kArenaSlotBytes, kArenaSlotBytes, FixtureArenaSlot(other));
   file.replace(kSlot * kArenaSlotBytes + kPublishedAt, 8, published);
   CHECK(absl::IsDataLoss(Decode(file).frame.status()));
+}
+
+TEST_CASE("an arena chunk with a negative partition is reported as corrupt", "[format]") {
+  ArenaChunkHeader header = FixtureArenaChunk();
+  header.partition = -1;
+  CHECK(IsCorruption(Decode(File(header)).frame.status()));
 }
 
 }  // namespace

@@ -156,5 +156,32 @@ TEST_CASE("invalid catalog changes are reported as corruption", "[format]") {
   CHECK(IsCorruption(with({.removed_id = 100})));
 }
 
+TEST_CASE("a catalog change with a valid checksum but truncated fields is rejected", "[format]") {
+  const auto decodes = [](const std::string& fields) {
+    CatalogRoom room;
+    std::string bytes;
+    AppendString(&bytes, fields);
+    return DecodeCatalogChanges(bytes + Le(Hash64(bytes, room.last_hash)), &room).has_value();
+  };
+  CHECK(decodes(Le(int32_t{1})));
+  CHECK_FALSE(decodes(Le(int16_t{1})));
+  CHECK_FALSE(decodes(Le(int32_t{1}) + "topic"));
+}
+
+TEST_CASE("a catalog's fsynced position must be complete and follow its topics", "[format]") {
+  ChangedCatalog changed;
+  CHECK_FALSE(DecodeCatalogProof(Exactly("short").view(), changed.room).has_value());
+  changed.room.next = static_cast<int64_t>(changed.begin) - 1;
+  changed.bytes.replace(kCatalogHeaderBytes, kCatalogProofBytes, EncodeCatalogProof(changed.room));
+  CHECK(IsCorruption(Decode(changed.bytes)));
+}
+
+TEST_CASE("ApplyCatalogChange rejects a reused topic id and an unknown removed one", "[format]") {
+  CatalogFile catalog = FixtureCatalog();
+  CHECK_FALSE(ApplyCatalogChange({.topics = {{.id = 2, .partitions = 1, .name = "a"}}}, &catalog));
+  CHECK_FALSE(ApplyCatalogChange({.removed_id = 2}, &catalog));
+  CHECK((catalog == FixtureCatalog()));
+}
+
 }  // namespace
 }  // namespace eventlog::inline v1::internal

@@ -44,6 +44,12 @@ TEST_CASE("a checkpoint without partitions round-trips", "[format]") {
   CHECK((*decoded == Checkpoint{}));
 }
 
+TEST_CASE("a checkpoint whose share groups were all deleted round-trips", "[format]") {
+  Checkpoint checkpoint = FixtureCheckpoint5();
+  checkpoint.shares.clear();
+  CHECK((DecodeCheckpoint(EncodeCheckpoint(checkpoint)).value() == checkpoint));
+}
+
 TEST_CASE("every bit flip and truncation of a checkpoint is detected", "[format]") {
   const std::string good = EncodeCheckpoint(FixtureCheckpoint());
   RequireFlipsAreDetected(good, 0, good.size(), Decode);
@@ -145,7 +151,8 @@ TEST_CASE("invalid transaction state in a checkpoint is reported as corruption",
     return Decode(Rehashed(bytes));
   };
   for (const uint32_t count : {0u, 2u, UINT32_MAX}) CHECK(IsCorruption(with(0, count)));
-  CHECK(IsCorruption(with(4, int32_t{7})));    // unknown partition
+  CHECK(IsCorruption(with(4, int32_t{7})));  // unknown partition
+  CHECK(IsCorruption(with(8, int32_t{7})));
   CHECK(IsCorruption(with(12, uint32_t{8})));  // the length
   CHECK(IsCorruption(with(16, uint32_t{1})));  // the number of open transactions
   CHECK(with(24, int64_t{99}).ok());
@@ -155,6 +162,11 @@ TEST_CASE("invalid transaction state in a checkpoint is reported as corruption",
   CHECK(IsCorruption(with(aborted + 8, int64_t{30})));  // begins where it ends
   CHECK(IsCorruption(with(aborted + 16, int64_t{38})));
   CHECK(IsCorruption(with(aborted + 24, int64_t{32})));
+  for (std::size_t field = 24; field < aborted + 32; field += 8) {
+    CHECK(IsCorruption(with(field, int64_t{-1})));
+  }
+  CHECK(IsCorruption(with(48, kMaxOffset + 1)));  // the last open and aborted transactions
+  CHECK(IsCorruption(with(aborted + 48, kMaxOffset + 1)));
 }
 
 TEST_CASE("a version 1 checkpoint with a later version's header length is corrupt", "[format]") {

@@ -101,6 +101,7 @@ TEST_CASE("FindSegments ignores segments that compaction has replaced", "[format
   CHECK(find({30, {20, 40, 1}, second, first, 0, 40}).replaced.size() == 4);
   // The first segment does not cover all offsets of the second, so both are listed.
   CHECK((find({{0, 20, 2}, {10, 30, 1}}).names == Names{{0, 20, 2}, {10, 30, 1}}));
+  CHECK_FALSE(SegmentName(10, 30, 2).Replaces({0, 20, 1}));
 }
 
 }  // namespace

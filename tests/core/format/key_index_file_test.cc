@@ -58,6 +58,7 @@ TEST_CASE("invalid key index header fields are reported as corruption", "[format
   CHECK(IsCorruption(Decode(WithHeaderField(24, int64_t{-1}))));
   CHECK(IsCorruption(Decode(WithHeaderField(24, INT64_MAX))));
   CHECK(IsCorruption(Decode(WithHeaderField(40, int64_t{-2}))));
+  CHECK(IsCorruption(Decode(WithHeaderField(56, uint64_t{0}))));  // the directory's checksum
   for (const uint32_t count : {0u, 519u, 521u, UINT32_MAX}) {
     CHECK(IsCorruption(Decode(WithHeaderField(48, count))));
   }

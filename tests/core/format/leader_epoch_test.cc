@@ -46,6 +46,14 @@ TEST_CASE("IsFromOtherRestore detects leader epochs that this copy of the log ne
   const EpochHistory later = {NextBackupBlock(own) + 9, own, 12};
   CHECK_FALSE(IsFromOtherRestore(own + 2, later));
   CHECK(IsFromOtherRestore(own + 100, later));
+  // A backup's own epoch does not show which epochs its restored copies chose.
+  CHECK_FALSE(IsFromOtherRestore(own, {later.current_epoch, NextBackupBlock(0), 12}));
+}
+
+TEST_CASE("NextBackupBlock does not overflow", "[format]") {
+  const int32_t last_block = EpochBlockStart(INT32_MAX);
+  CHECK(NextBackupBlock(last_block - kEpochsPerBlock - 1) == last_block);
+  CHECK(NextBackupBlock(last_block - 1) == last_block - 1);
 }
 
 }  // namespace

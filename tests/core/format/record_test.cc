@@ -281,5 +281,13 @@ TEST_CASE("records with inconsistent lengths or counts are reported as corrupt",
   }
 }
 
+TEST_CASE("SkipRecord skips a record whose length takes four bytes", "[format]") {
+  const std::string value(2 << 20, 'v');
+  const std::string bytes = Encode({.value = value}, 0, 0) + "next";
+  std::string_view left = bytes;
+  CHECK(SkipRecord(&left).ok());
+  CHECK(left.size() == 4);
+}
+
 }  // namespace
 }  // namespace eventlog::inline v1::internal

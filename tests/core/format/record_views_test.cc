@@ -11,11 +11,13 @@ namespace {
 constexpr ViewedBatch kBatch = {nullptr, 1000, 50'000};
 
 // Returns five records with the even offsets 1000 to 1008, as compaction may leave them.
-std::string EvenRecords() {
+std::string EvenRecords(bool with_headers = false) {
   std::string bytes;
   for (int32_t i = 0; i < 5; ++i) {
     const std::string value(static_cast<std::size_t>(i), 'v');
-    bytes += Encode({.key = "k", .value = value}, 3 * i, 2 * i);
+    ProducerRecord record = {.key = "k", .value = value};
+    if (with_headers) record.headers = {{"trace", "7"}};
+    bytes += Encode(record, 3 * i, 2 * i);
   }
   return bytes;
 }
@@ -52,7 +54,7 @@ TEST_CASE("ViewRecords returns all records of a batch with their offsets", "[for
 }
 
 TEST_CASE("ViewRecords respects the offset range and the output capacity", "[format]") {
-  const std::string bytes = EvenRecords();
+  const std::string bytes = EvenRecords(/*with_headers=*/GENERATE(false, true));
   CHECK(View(bytes, {1001, 1006}).offsets == std::vector<int64_t>{1002, 1004});
   CHECK(View(bytes, {1001, 1006}).left_bytes == 0);
   CHECK(View(bytes, {1009, 2000}).offsets.empty());

@@ -49,11 +49,12 @@ TEST_CASE("IsAborted identifies the batches of aborted transactions", "[format]"
   History history;
   const BatchHeader aborted = history.Send(1);  // 0
   const BatchHeader other = history.Send(2);    // 1
-  history.End(1, /*commits=*/false);            // 2
-  const BatchHeader later = history.Send(1);    // 3
-  history.End(1, /*commits=*/true);             // 4
-  const BatchHeader last = history.Send(2);     // 5
-  history.End(2, /*commits=*/false);            // 6
+  CHECK_FALSE(history.transactions.IsAborted(aborted));
+  history.End(1, /*commits=*/false);          // 2
+  const BatchHeader later = history.Send(1);  // 3
+  history.End(1, /*commits=*/true);           // 4
+  const BatchHeader last = history.Send(2);   // 5
+  history.End(2, /*commits=*/false);          // 6
   const PartitionTransactions& known = history.transactions;
   CHECK(known.IsAborted(aborted));
   CHECK(known.IsAborted(other));
@@ -86,6 +87,26 @@ TEST_CASE("a partition's transaction state round-trips", "[format]") {
   CHECK((*decoded == FixtureTransactions()));
   RequireTruncationsAreDetected(
       bytes, [](std::string_view cut) { return DecodePartitionTransactions(cut).status(); });
+}
+
+TEST_CASE("a malformed transaction marker does not commit", "[format]") {
+  const std::string marker = EncodeMarker(/*commits=*/true, 3);
+  CHECK(IsCommit(marker));
+  CHECK_FALSE(IsCommit(marker.substr(0, marker.size() - 1)));
+  CHECK_FALSE(IsCommit(Encode({.value = "no key"}, 0, 0)));
+}
+
+TEST_CASE("every truncation of a transaction's partition list is detected", "[format]") {
+  for (const uint16_t version : {uint16_t{1}, uint16_t{2}}) {
+    std::string value = Le(version) + std::string(51, '\0') + Le(uint32_t{2});
+    for (const int32_t partition : {3, 4}) {
+      AppendString(&value, "orders");
+      value += Le(partition) + Le(int64_t{100}) + (version == 2 ? Le(int32_t{9}) : "");
+    }
+    CHECK(DecodeTransactionEnds(value).value().at(1).partition == 4);
+    RequireTruncationsAreDetected(
+        value, [](std::string_view bytes) { return DecodeTransactionEnds(bytes).status(); });
+  }
 }
 
 }  // namespace eventlog::inline v1::internal

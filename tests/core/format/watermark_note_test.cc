@@ -27,6 +27,8 @@ TEST_CASE("a watermark note with a truncated or invalid entry is corrupt", "[for
        {entry(1, 0, 0) + "x", entry(0, 0, 0), entry(1, -1, 0), entry(1, 0, -1)}) {
     CHECK(ReasonOf(DecodeValue(value)) == ErrorReason::kCorruptData);
   }
+  CHECK(ReasonOf(DecodeWatermarkNote({.record_count = 1, .records = "x"}).status()) ==
+        ErrorReason::kCorruptData);
 }
 
 }  // namespace

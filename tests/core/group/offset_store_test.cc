@@ -244,5 +244,23 @@ TEST_CASE("NoteUseOfAll resets the idle time of all groups", "[group]") {
   CHECK(store.JoinIdle(1000, 2000).empty());
 }
 
+TEST_CASE("a group's name must have 1 to 32767 bytes", "[group]") {
+  OffsetStore store;
+  CHECK(ReasonOf(store.Join("")) == ErrorReason::kInvalidOption);
+  CHECK(store.Join(std::string(32'767, 'g')).ok());
+  CHECK(ReasonOf(store.Join(std::string(32'768, 'g'))) == ErrorReason::kInvalidOption);
+}
+
+TEST_CASE("an administrative call does not make a group active", "[group]") {
+  OffsetStore store;
+  REQUIRE(store.JoinBriefly("billing").ok());
+  CHECK(store.HasBriefMember("billing"));
+  CHECK_FALSE(store.IsActive("billing"));
+  store.Leave("billing");
+  REQUIRE(store.Join("billing").ok());
+  CHECK_FALSE(store.HasBriefMember("billing"));
+  CHECK(store.IsActive("billing"));
+}
+
 }  // namespace
 }  // namespace eventlog::internal

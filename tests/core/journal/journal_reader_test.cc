@@ -347,5 +347,26 @@ TEST_CASE("a checkpoint position beyond the end of the journal file replays noth
   CHECK(fixture.Replay(checkpoint).empty());
 }
 
+TEST_CASE("kTruncate lists the intact, fsynced journal groups that it discards", "[journal]") {
+  JournalFixture fixture;
+  for (int i = 0; i < 5; ++i) fixture.Write(i, true);
+  const auto groups = fixture.Groups();
+  fixture.Damage(groups[1]);
+  fixture.Damage(groups[2]);
+  internal::Checkpoint checkpoint = fixture.Start();
+  std::vector<int64_t> expected = {3};
+  SECTION("the last group may not have been fsynced") {}
+  SECTION("the checkpoint records its fsync") {
+    checkpoint.synced_upto = 5;
+    expected.push_back(4);
+  }
+  const auto contents = fixture.Read(checkpoint, RecoveryMode::kTruncate);
+  REQUIRE(contents.ok());
+  CHECK(contents->groups == 1);
+  std::vector<int64_t> lost;
+  for (const auto& frame : contents->lost) lost.push_back(frame.first_offset);
+  CHECK(lost == expected);
+}
+
 }  // namespace
 }  // namespace eventlog::test

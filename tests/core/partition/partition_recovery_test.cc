@@ -357,6 +357,47 @@ TEST_CASE("a full disk during recovery loses no records", "[partition]") {
   CHECK(fixture.Recovered(0) == Values(5));
 }
 
+TEST_CASE("recovery succeeds if a full disk prevents it from trimming a segment", "[partition]") {
+  PartitionFixture fixture;
+  REQUIRE(fixture.Append(fixture.Make(0), Values(5)).ok());
+  fixture.disk.Intercept(DiskFullOn("Truncate", "/segments/"));
+  CHECK(fixture.Recovered(0) == Values(5));
+}
+
+TEST_CASE("the first recovery of a restored partition fails if it cannot write the offset gap",
+          "[partition]") {
+  PartitionFixture fixture;
+  PartitionRecoveryInput input = fixture.RecoveryInput(0);
+  input.restore_gap = 1000;
+  fixture.disk.Intercept(DiskFullOn("Allocate", "/segments/"));
+  CHECK(internal::IsDiskFull(RecoverPartition(input).status()));
+  fixture.disk.Heal();
+  CHECK(RecoverPartition(input).value().partition.end_offset == 1001);
+}
+
+TEST_CASE("recovery does not report a segment as missing if it cannot reopen the previous one",
+          "[partition]") {
+  PartitionFixture fixture;
+  const std::string first = fixture.SegmentFile(0, 0);
+  const std::string last = SegmentBytes(10, {Ten(10)});
+  fixture.WriteFile(first, 0, SegmentBytes(0, {Ten(0)}));
+  fixture.WriteFile(fixture.SegmentFile(0, 10), 0, last);
+  internal::FileCache uncached(&fixture.disk, 0, 0);
+  PartitionRecoveryInput input = fixture.RecoveryInput(0);
+  input.files = &uncached;
+  input.checkpoint = Covering(10, last, 20);
+  int opens = 0;
+  fixture.disk.Intercept([&](const FaultFileSystem::Call& call) {
+    const bool fails = call.name == "OpenFile" && call.path == first && ++opens == 2;
+    return fails ? absl::InternalError("EIO") : absl::OkStatus();
+  });
+  auto result = RecoverPartition(input);
+  fixture.disk.Heal();
+  CHECK(opens == 2);
+  REQUIRE(result.ok());
+  CHECK(fixture.ReadRecovered(0, *std::move(result)).size() == 20);
+}
+
 TEST_CASE("recovery ignores and removes any subset of files below the log start offset",
           "[partition][rule:R12]") {
   // The log starts at 30. Files 0, 10 and 20 were removed, but a crash restored some of them.
@@ -381,7 +422,6 @@ TEST_CASE("recovery ignores and removes any subset of files below the log start 
     CHECK(result->partition.end_offset == 40);
     CHECK(result->checkpoint.segment_base_offset == 30);
     CHECK(result->bytes_cut == 0);
-    CHECK(result->notes.empty());
     CHECK(result->notes.empty());
     fixture.memory.CutPower();
     CHECK(fixture.Snapshot(0).size() == 1);
@@ -472,8 +512,8 @@ TEST_CASE("recovery removes orphaned indexes and temporary files but keeps other
   for (const std::string& path :
        {internal::OffsetIndexPath(directory, 0), internal::OffsetIndexPath(directory, 10),
         internal::TimeIndexPath(directory, 10), internal::TimeIndexPath(directory, 0) + ".tmp",
-        internal::KeyIndexPath(directory, 10), directory + "/notes.index",
-        directory + "/1.index"}) {
+        internal::KeyIndexPath(directory, 10), internal::KeySummaryPath(directory, 10),
+        directory + "/notes.index", directory + "/1.index"}) {
     fixture.WriteFile(path, 0, "bytes");
   }
   PartitionRecoveryInput input = fixture.RecoveryInput(0);
@@ -522,6 +562,7 @@ TEST_CASE("a recovery that fails at any file system call can be retried with the
     fixture.WriteFile(fixture.SegmentFile(0, 20), 0,
                       SegmentBytes(20, {Ten(20)}) + std::string(200, '\0'));
     fixture.WriteFile(fixture.SegmentFile(0, 70), 0, SegmentBytes(70, {Ten(70)}));
+    fixture.WriteFile(fixture.SegmentFile(0, 80), 0, SegmentBytes(80, {Ten(80)}));
     fixture.WriteFile(internal::OffsetIndexPath(fixture.Name(0).directory, 5), 0, "a stray");
     PartitionRecoveryInput input = fixture.RecoveryInput(0);
     if (mode == RecoveryMode::kSkipDamaged) input.frames.erase(input.frames.begin());

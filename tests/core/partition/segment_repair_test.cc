@@ -29,14 +29,18 @@ struct RepairFixture : PartitionFixture {
   internal::RepairFindings findings;
   std::size_t batch_bytes = 0;  // size of the last file's first batch; the others are similar
 
-  // Runs a repair in which file system call number `failed_call` fails. 0 means no failure.
+  // Makes this file system call fail, counted from now. 0 means no failure.
+  void FailCall(int64_t number) {
+    disk.ResetCounts();
+    if (number == 0) return;
+    disk.Intercept([number](const FaultFileSystem::Call& call) {
+      return call.number == number ? absl::InternalError("EIO") : absl::OkStatus();
+    });
+  }
   absl::Status Repair(RecoveryMode mode, int64_t failed_call = 0) {
     internal::FileCache uncached(&disk, 0, 0);  // reopens every file on each use
     const internal::RepairInput input = {&uncached, Name(0), {}, Frames(0), mode, NowMs()};
-    disk.ResetCounts();
-    disk.Intercept([failed_call](const FaultFileSystem::Call& call) {
-      return call.number == failed_call ? absl::InternalError("EIO") : absl::OkStatus();
-    });
+    FailCall(failed_call);
     const absl::Status status = internal::RepairSegments(input, &proven, &findings);
     disk.Heal();
     return status;
@@ -53,23 +57,26 @@ struct RepairFixture : PartitionFixture {
     EVENTLOG_ASSERT(file.ok());
     EVENTLOG_ASSERT((*file)->Truncate(SecondBatch()).ok());
   }
-  // Adds records without keys to the journal.
-  void Journal(int64_t first_offset, int count) {
+  // Adds records without keys to the journal, four per frame.
+  void Journal(int64_t first_offset, int count, std::size_t value_bytes = 10) {
     internal::RecoveredPartition recovered;
     recovered.log_start_offset = first_offset;
     recovered.end_offset = first_offset;
     const auto partition = Make(0, {}, std::move(recovered), 1);
-    EVENTLOG_ASSERT(Append(partition, Values(count)).ok());
+    for (; count > 0; count -= 4) {
+      EVENTLOG_ASSERT(Append(partition, Values(std::min(count, 4), value_bytes)).ok());
+    }
   }
   int64_t SecondBatch() const {
     return internal::kSegmentHeaderBytes + static_cast<int64_t>(batch_bytes);
   }
   // Recovers from the current `proven` checkpoint entry.
   absl::StatusOr<internal::PartitionRecoveryResult> Recover(
-      RecoveryMode mode = RecoveryMode::kRefuse) {
+      RecoveryMode mode = RecoveryMode::kRefuse, int64_t failed_call = 0) {
     internal::PartitionRecoveryInput input = RecoveryInput(0);
     input.mode = mode;
     input.checkpoint = proven;
+    FailCall(failed_call);
     return internal::RecoverPartition(input);
   }
   // Recovers the partition and returns the keys of its records.
@@ -246,6 +253,22 @@ TEST_CASE("ReplayFrame rejects a frame whose records do not match its header", "
   CHECK(ReasonOf(replay().status()) == ErrorReason::kCorruptData);
 }
 
+TEST_CASE("ReplayFrame replays only the requested part of a Kafka client's batch", "[partition]") {
+  const SealedBatch batch = MakeCountedBatch(TestIdentity(), 0, 3);
+  internal::JournalFrame frame;
+  frame.writer = {7, 0};
+  frame.record_count = 3;
+  frame.records = batch.records;
+  const int64_t from = GENERATE(0, 1);
+  internal::Tail tail;
+  CHECK(internal::ReplayFrame(frame, from, from + 2, 1000, 1, &tail).value() == 2);
+  tail.CloseOpenBatch();
+  const auto replayed = tail.ClosedBelow(3);
+  REQUIRE(replayed.size() == 1);
+  CHECK(replayed[0]->base_offset() == from);
+  CHECK(replayed[0]->end_offset() == from + 2);
+}
+
 TEST_CASE("kSkipDamaged keeps the end offset when every segment is missing", "[partition]") {
   RepairFixture fixture;
   for (const int64_t base : {0, 20, 40}) fixture.RemoveFile(base);
@@ -392,6 +415,9 @@ TEST_CASE("a repair that fails at any file system call can be retried with the s
       [](RepairFixture* of) { of->Damage(20, of->proven.position); },  // after the last batch
       [](RepairFixture* of) { of->RemoveFile(0); },
       [](RepairFixture* of) { of->RemoveFile(20); },
+      [](RepairFixture* of) {  // the active segment was empty, and is missing
+        of->proven = {kTopicId, 0, 0, 60, internal::kSegmentHeaderBytes, 60};
+      },
       [](RepairFixture* of) {
         for (const int64_t base : {0, 20, 40}) of->RemoveFile(base);
         EVENTLOG_ASSERT(of->memory.Remove(of->Name(0).directory).ok());
@@ -426,6 +452,43 @@ TEST_CASE("a repair that fails at any file system call can be retried with the s
   }
 }
 
+// A small segment is buffered, and written with one call at the end.
+TEST_CASE("a repair keeps the old segment if a write to its large replacement fails",
+          "[partition][promise:io-error]") {
+  RepairFixture fixture;
+  const std::string last = fixture.SegmentFile(0, 40);
+  const auto append = [&](const SealedBatch& batch) {
+    fixture.WriteFile(last, fixture.proven.position, batch.bytes);
+    fixture.proven.position += std::ssize(batch.bytes);
+    fixture.proven.end_offset = batch.header.next_offset();
+  };
+  SECTION("an intact batch") {
+    append(MakeCountedBatch(TestIdentity(), 60, 1, 300'000));
+    fixture.Damage(40, 10);
+  }
+  SECTION("records from the journal") {
+    fixture.RemoveFile(0);
+    fixture.Journal(0, 20, 15'000);
+    fixture.RemoveFile(0);  // which the appends have created again
+  }
+  SECTION("thousands of fillers") {
+    constexpr int64_t kAfterGap = int64_t{1} << 43;
+    fixture.Journal(kAfterGap, 1);
+    append(MakeCountedBatch(TestIdentity(), kAfterGap + 1, 1));
+  }
+  const auto segments = [&] {
+    auto files = fixture.Snapshot(0);
+    std::erase_if(files, [](const auto& file) { return !file.first.ends_with(".log"); });
+    return files;
+  };
+  const auto before = segments();
+  fixture.disk.Intercept([writes = 0](const FaultFileSystem::Call& call) mutable {
+    return call.name == "WriteAt" && ++writes == 1 ? absl::InternalError("EIO") : absl::OkStatus();
+  });
+  CHECK(absl::IsInternal(fixture.Repair(RecoveryMode::kSkipDamaged)));
+  CHECK((segments() == before));
+}
+
 // Merges the first two segments into one, named as if compaction had written it.
 struct CompactedRepairFixture : RepairFixture {
   CompactedRepairFixture() {
@@ -458,6 +521,26 @@ TEST_CASE("a compacted segment gets a regular file name if a repair makes it the
   CHECK(fixture.end_offset == (mode == RecoveryMode::kTruncate ? kept : 60));
   CHECK_FALSE(fixture.Exists(fixture.path));
   CHECK(fixture.Exists(fixture.SegmentFile(0, 0)));
+}
+
+TEST_CASE("a repair that renames a compacted segment can be retried after any failed call",
+          "[partition][promise:io-error]") {
+  int64_t calls = 0;
+  for (int64_t failed_call = 0; failed_call <= calls; ++failed_call) {
+    CAPTURE(failed_call);
+    CompactedRepairFixture fixture;
+    fixture.Damage(40, 10);
+    fixture.WriteFile(internal::OffsetIndexPath(fixture.Name(0).directory, 40), 0, "index");
+    const absl::Status status = fixture.Recover(RecoveryMode::kTruncate, failed_call).status();
+    fixture.disk.Heal();
+    if (failed_call == 0) calls = fixture.disk.Count();
+    CHECK(status.code() ==
+          (failed_call == 0 ? absl::StatusCode::kOk : absl::StatusCode::kInternal));
+    fixture.memory.CutPower();
+    fixture.files.ForgetAll();
+    CHECK(fixture.Keys(RecoveryMode::kTruncate) == RepairFixture::Range(0, 40));
+    CHECK_FALSE(fixture.Exists(fixture.path));
+  }
 }
 
 TEST_CASE("kSkipDamaged repairs a compacted segment without renaming it", "[partition]") {

@@ -257,6 +257,22 @@ TEST_CASE("a batch that cannot be decompressed is corrupt, and FindNextBatch ski
         kSegmentHeaderBytes + bad.header.batch_bytes());
 }
 
+TEST_CASE("a batch whose codec is not linked can be read only without its records", "[segment]") {
+  SegmentFixture fixture;
+  SealedBatch batch = MakeCountedBatch(TestIdentity(), 0, 50, 20, CompressionType::kLz4);
+  internal::StoreLe(batch.bytes.data() + 54, internal::WithCodec(0, internal::Codec::kZstd));
+  internal::FinishHeader(batch.bytes.data(), internal::kRecordBatchFormat, fixture.seed);
+  internal::BatchRange range = {kSegmentHeaderBytes, fixture.WriteFile({batch})};
+  const auto file = fixture.OpenFile();
+  std::vector<StoredBatch> read;
+  CHECK(absl::IsUnimplemented(ReadBatches(file.get(), "f", fixture.seed, range, &read)));
+  range.needs_records = false;
+  REQUIRE(ReadBatches(file.get(), "f", fixture.seed, range, &read).ok());
+  REQUIRE(read.size() == 1);
+  CHECK(read[0].stored == batch.bytes);
+  CHECK(read[0].records.empty());
+}
+
 TEST_CASE("ReadBatches and FindNextBatch return the error of any failed read", "[segment]") {
   SegmentFixture fixture;
   const int64_t end = fixture.WriteFile({MakeCountedBatch(TestIdentity(), 0, 30)});
