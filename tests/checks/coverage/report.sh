@@ -1,23 +1,21 @@
 #!/usr/bin/env bash
-# report.sh <build>: reports the branch coverage of src/, from the profiles that the executables in
-# <build>/tests and <build>/bin wrote to <build>/profiles. Prints a table by file, the total, and every
-# uncovered branch in recovery and the decoders that unreached.txt does not explain. Fails on such a
-# branch, on a stale entry in unreached.txt, and below 90 %.
+# report.sh <build> <executable>...: reports the branch coverage of src/, from the profiles that the
+# executables wrote to <build>/profiles. Prints a table by file, the total, and every uncovered branch
+# in the sources of fully_covered.txt that unreached.txt does not explain. Fails on such a branch, on
+# a stale entry in unreached.txt, and below 90 %.
 #
 # A branch is one outcome, true or false, of one condition. Conditions are numbered within a line as
 # clang does: those of a macro by their column in the macro. A template's branches count once per
 # instantiation. Assertions, which abort on failure, and defaulted comparisons are excluded.
 set -euo pipefail
-shopt -s nullglob
 readonly build=$1
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../.."
 
-readonly complete='src/(base/bytes|catalog/checkpoint_file|format/.*|engine/storage/recovery|group/offset_store'\
-'|journal/journal_reader|partition/(partition_recovery|segment_repair)'\
-'|segment/(batch_reader|segment_scan))[.]cc$'
+# shellcheck disable=SC2046
+complete=$(ls $(grep ^src/ tests/checks/coverage/fully_covered.txt) | paste -sd'|')
 
 objects=()
-for program in "$build"/tests/*_tests "$build"/bin/*; do objects+=(-object "$program"); done
+for program in "${@:2}"; do objects+=(-object "$program"); done
 llvm-profdata-14 merge -sparse "$build"/profiles/*.profraw -o "$build/merged.profdata"
 llvm-cov-14 export -format=lcov -instr-profile "$build/merged.profdata" "${objects[@]:1}" \
   "$PWD/src" >"$build/coverage.lcov"

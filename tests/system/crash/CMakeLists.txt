@@ -1,3 +1,6 @@
+if(EVENTLOG_COVERAGE)
+  set(eventlog_test_slots 3)  # recovery has atomic counters, so a simulation needs a whole core
+endif()
 eventlog_test(crash
   clock_test.cc compaction_test.cc crash_test.cc damage_test.cc ext4_cuts_test.cc
   histories_atomic_test.cc histories_batches_test.cc histories_journal_test.cc
