@@ -182,9 +182,20 @@ absl::StatusOr<GroupDescription> DescribeRemoteGroup(const Client& client,
   return description;
 }
 
+absl::Status CheckRemoteCommit(const TopicPartitionOffset& offset) {
+  if (offset.offset < 0) {
+    return internal::MakeError(ErrorReason::kBelowLogStart,
+                               "a committed offset must not be negative");
+  }
+  if (offset.partition >= 0) return absl::OkStatus();
+  return internal::MakeError(ErrorReason::kInvalidOption,
+                             "the partition of a committed offset must not be negative");
+}
+
 absl::Status AlterRemoteOffsets(const Client& client, const std::string& group,
                                 absl::Span<const TopicPartitionOffset> offsets) {
   if (offsets.empty()) return absl::OkStatus();
+  for (const auto& offset : offsets) EVENTLOG_RETURN_IF_ERROR(CheckRemoteCommit(offset));
   const PartitionList list = ListOf(offsets);
   const Owned<rd_kafka_AlterConsumerGroupOffsets_t, rd_kafka_AlterConsumerGroupOffsets_destroy>
       wanted(rd_kafka_AlterConsumerGroupOffsets_new(group.c_str(), list.get()));

@@ -26,4 +26,7 @@ absl::Status AlterRemoteOffsets(const Client& client, const std::string& group,
                                 absl::Span<const TopicPartitionOffset> offsets);
 absl::Status DeleteRemoteGroup(const Client& client, const std::string& group);
 
+// Rejects a negative offset or partition, as a local log does.
+absl::Status CheckRemoteCommit(const TopicPartitionOffset& offset);
+
 }  // namespace eventlog::inline v1::kafka_client

@@ -137,13 +137,11 @@ absl::Status KafkaLog::CheckElements(const internal::WriteBatchState& batch) con
   if (batch.commits().empty()) return absl::OkStatus();
   EVENTLOG_ASSIGN_OR_RETURN(const auto counts, CountPartitions(session_->client()));
   for (const auto& entry : batch.commits()) {
-    absl::Status checked;
+    absl::Status checked = CheckRemoteCommit(entry.offset);
     const auto found = counts.find(entry.offset.topic);
     if (entry.group.group.empty()) {
       checked = MakeError(ErrorReason::kInvalidOption, "the group name must not be empty");
-    } else if (entry.offset.offset < 0) {
-      checked = MakeError(ErrorReason::kBelowLogStart, "a committed offset must not be negative");
-    } else if (found == counts.end() || entry.offset.partition >= found->second) {
+    } else if (checked.ok() && (found == counts.end() || entry.offset.partition >= found->second)) {
       checked = absl::UnimplementedError(
           fmt::format("WriteBatch::CommitOffsets: Kafka cannot store an offset for {}-{}, which "
                       "does not exist in the cluster",

@@ -2,6 +2,8 @@
 // it directly.
 #include <algorithm>
 #include <fstream>
+#include <future>
+#include <list>
 #include <string>
 #include <vector>
 
@@ -10,6 +12,7 @@
 #include "eventlog/kafka_mirror.h"
 #include "eventlog/kafka_server.h"
 #include "eventlog/metrics.h"
+#include "eventlog/testing/test_broker.h"
 #include "kafka_client/client.h"
 #include "support/catch.h"
 #include "support/temp_dir.h"
@@ -434,6 +437,49 @@ TEST_CASE("invalid mirror options are rejected") {
   CHECK_THAT(all, !Catch::Contains("secret"));
   Log closed;
   CHECK(ReasonOf(KafkaMirror::Start(closed, options).status()) == ErrorReason::kClosed);
+}
+
+// Mirrors a log to a cluster that rejects one request, and restarts the mirror if that stops it.
+struct RejectedMirror {
+  RejectedMirror(const std::string& api, int number) : name(api + " " + std::to_string(number)) {
+    AppendOrders(log, 5);
+    REQUIRE(log.AlterOffsets("billing", {TopicPartitionOffset{"orders", 0, 2}}).ok());
+    if (number > 1)
+      broker.Inject({.api = api, .times = number - 1, .delay = absl::Milliseconds(1)});
+    broker.Inject({.api = api, .error = "CLUSTER_AUTHORIZATION_FAILED"});
+    result = std::async(std::launch::async, [this] {
+      const absl::Status first = Copy();
+      broker.Heal();
+      return first.ok() ? first : Copy();
+    });
+  }
+  absl::Status Copy() {
+    auto mirror = KafkaMirror::Start(log, {{broker.address()}, "shop", {"*"}, {"billing"}});
+    return mirror.ok() ? mirror->CatchUp(kTimeout) : mirror.status();
+  }
+
+  std::string name;
+  Log log = *Log::Open({.memory = true});
+  TestBroker broker;
+  std::future<absl::Status> result;
+};
+
+TEST_CASE("a mirror copies each record once, whichever request the cluster rejects") {
+  const std::pair<const char*, int> requests[] = {
+      {"CreateTopics", 2}, {"DescribeConfigs", 1}, {"InitProducerId", 1},
+      {"ListOffsets", 6},  {"Fetch", 2},           {"AddPartitionsToTxn", 3},
+      {"Produce", 4},      {"AddOffsetsToTxn", 1}, {"TxnOffsetCommit", 1},
+      {"OffsetFetch", 1},  {"EndTxn", 3}};
+  std::list<RejectedMirror> runs;
+  for (const auto& [api, count] : requests) {
+    for (int number = 1; number <= count; ++number) runs.emplace_back(api, number);
+  }
+  for (RejectedMirror& run : runs) {
+    CAPTURE(run.name);
+    CHECK(run.result.get() == absl::OkStatus());
+    CHECK(Records(run.broker.log(), "orders") == Records(run.log, "orders"));
+    CHECK(NextOf(run.broker.log(), "billing") == "2");
+  }
 }
 
 }  // namespace
