@@ -54,7 +54,9 @@ absl::StatusOr<bool> RestoreTarget::CheckIsEmpty() const {
 absl::Status RestoreTarget::Prepare(const std::string& backup) {
   EVENTLOG_RETURN_IF_ERROR(CheckTargetPath(file_system_, directory_));
   const std::string sibling = directory_ + std::string(kRestoreStagingName);
-  if (absl::IsNotFound(file_system_->List(directory_).status())) {
+  const absl::Status listed = file_system_->List(directory_).status();
+  if (absl::IsInternal(listed)) return listed;
+  if (absl::IsNotFound(listed)) {
     staging_ = sibling;
   } else {
     staging_ = fmt::format("{}/{}", directory_, kRestoreStagingName);

@@ -88,8 +88,16 @@ absl::Status ReopenIfPoisoned(Log* log) {
 }
 
 absl::StatusOr<Log> OpenToRead(const std::string& directory, bool follows) {
-  return Log::Open(
-      {.directory = directory, .open_mode = OpenMode::kReadOnly, .background_thread = follows});
+  // No call returns the error of a reader's fsync, although it hides the newest records.
+  const auto note_file_error = [](const LogEvent& event) {
+    if (event.kind == LogEvent::Kind::kStorageError && event.topic.empty()) {
+      Note(fmt::format("warning: the output may be incomplete: {}", event.message));
+    }
+  };
+  return Log::Open({.directory = directory,
+                    .open_mode = OpenMode::kReadOnly,
+                    .background_thread = follows,
+                    .observer = note_file_error});
 }
 
 absl::StatusOr<Log> OpenForCopies(const std::string& directory, OpenMode mode) {

@@ -139,8 +139,12 @@ absl::StatusOr<PointHeader> FindPointWithTopic(ObjectStore* store, PointHeader p
     if (!catalog || std::any_of(catalog->topics.begin(), catalog->topics.end(), is_it))
       return point;
     EVENTLOG_ASSIGN_OR_RETURN(const auto before, FindPointUpTo(store, point.catalog_point - 1));
-    if (before.has_value()) point = *before;
-    if (before.has_value() && ReadPointHeader(store, point.base.point).ok()) continue;
+    if (before.has_value()) {
+      point = *before;
+      const absl::Status base = ReadPointHeader(store, point.base.point).status();
+      if (base.ok()) continue;
+      if (!absl::IsDataLoss(base)) return base;
+    }
     return MakeError(
         ErrorReason::kUnknownTopic,
         fmt::format("no restore point of {} from {} to {} has the topic {}", store->location(),

@@ -38,6 +38,7 @@ struct State {
   int64_t failing ABSL_GUARDED_BY(mutex) = 0;
   CallError error ABSL_GUARDED_BY(mutex) = CallError::kIoError;
   std::string failed_path ABSL_GUARDED_BY(mutex);
+  std::function<void()> on_call ABSL_GUARDED_BY(mutex);
 };
 State state;
 
@@ -58,6 +59,7 @@ InjectedFault Count(std::string_view function, int fd = -1) {
   if (!state.counting.load(std::memory_order_relaxed)) return {};
   internal::MutexLock lock(&state.mutex);
   state.calls.push_back(function);
+  if (state.on_call) state.on_call();
   if (static_cast<int64_t>(state.calls.size()) != state.failing) return {};
   EVENTLOG_ASSERT(CanFailWith(function, state.error));
   state.failed_path = PathOf(fd);
@@ -131,12 +133,13 @@ bool CanFailWith(std::string_view function, CallError error) {
 
 absl::Span<const std::string_view> CountedFunctions() { return kCounted; }
 
-void FailCall(int64_t number, CallError error) {
+void FailCall(int64_t number, CallError error, std::function<void()> on_call) {
   internal::MutexLock lock(&state.mutex);
   state.calls.clear();
   state.failed_path.clear();
   state.failing = number;
   state.error = error;
+  state.on_call = std::move(on_call);
   state.counting = true;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,7 +31,8 @@ bool CanFailWith(std::string_view function, CallError error);
 absl::Span<const std::string_view> CountedFunctions();
 
 // Starts counting the calls of all threads. Call `number` fails with `error` (0: none fails).
-void FailCall(int64_t number, CallError error);
+// `on_call` runs before each call, on its thread and under a mutex.
+void FailCall(int64_t number, CallError error, std::function<void()> on_call = {});
 // Stops counting, and returns the functions that were called, in order.
 std::vector<std::string_view> StopFailing();
 // Returns the file of the failed call, or an empty string if the call had no descriptor.

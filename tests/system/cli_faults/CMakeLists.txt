@@ -1,0 +1,25 @@
+if(NOT EVENTLOG_BUILD_TOOL)
+  return()
+endif()
+find_package(CLI11 REQUIRED)
+find_package(nlohmann_json REQUIRED)
+# It contains the CLI, whose main() it calls in forked children.
+add_executable(cli_faults cli_faults.cc forked_cli.cc sample_files.cc)
+target_link_libraries(cli_faults PRIVATE
+  $<TARGET_PROPERTY:eventlog_tool,LINK_LIBRARIES> eventlog_system_calls)
+target_link_options(cli_faults PRIVATE LINKER:--wrap=main)
+target_compile_options(cli_faults PRIVATE -O0)
+eventlog_unity(cli_faults)
+target_sources(cli_faults PRIVATE $<TARGET_OBJECTS:eventlog_tool>)
+
+set(every 10)
+if(EVENTLOG_COVERAGE)
+  set(every 1)
+  set(eventlog_test_seconds 1800)
+endif()
+foreach(group topics groups queues events files backups stores)
+  set(test "cli_faults: the commands for ${group} report a fault or give the correct result")
+  add_test(NAME ${test}
+    COMMAND cli_faults ${CMAKE_CURRENT_SOURCE_DIR}/commands.txt ${group} ${every})
+  set_tests_properties(${test} PROPERTIES LABELS cli_faults TIMEOUT ${eventlog_test_seconds})
+endforeach()
