@@ -5,11 +5,12 @@ find_package(ZLIB REQUIRED)
 eventlog_test(kafka
   as_kafka_groups_test.cc as_kafka_records_test.cc as_kafka_topics_test.cc
   batch_test.cc classic_group_test.cc configs_test.cc console_command_test.cc
-  console_jobs_test.cc console_test.cc
+  console_errors_test.cc console_jobs_test.cc console_test.cc
   events_test.cc state_topic_test.cc record_lines_test.cc record_waits_test.cc reset_test.cc
   metrics_test.cc schema_test.cc security_test.cc serve_command_test.cc server_test.cc share_test.cc
   test_broker_test.cc topic_requests_test.cc transaction_crash_test.cc transactions_test.cc
-  group_waits_test.cc produce_test.cc wire_test.cc authorization_test.cc sample_request.cc)
+  group_waits_test.cc produce_test.cc wire_test.cc authorization_test.cc sample_request.cc
+  random_client.cc random_requests_test.cc)
 add_dependencies(kafka_tests eventlog_tool)
 target_link_libraries(kafka_tests PRIVATE
   eventlog_lab eventlog::kafka eventlog_connect ZLIB::ZLIB snappy zstd)

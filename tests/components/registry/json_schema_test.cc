@@ -175,5 +175,46 @@ TEST_CASE("property patterns match like regular expressions or are unsupported",
   }
 }
 
+TEST_CASE("each JSON Schema dialect has its own keywords", "[kafka]") {
+  const std::string old[] = {"draft-04", "draft-06", "draft-07"}, modern = "draft/2020-12";
+  // '@' stands for a type, which is narrowed.
+  const std::tuple<std::string, std::string, bool> cases[] = {
+      {old[0], "'const': '@'", false},
+      {old[1], "'const': '@'", true},
+      {old[0], "'id': 'urn:a', 'items': {'$ref': 'urn:a#/x/0'}, 'x': [{'type': '@'}]", true},
+      {old[2], "'$id': 'urn:a', 'items': {'$ref': 'urn:a#/x/0'}, 'x': [{'type': '@'}]", true},
+      {old[0], "'properties': {'id': 'urn:a', 'a': {'type': '@'}}", true},
+      {old[2], "'properties': {'$id': {'type': '@'}}", true},
+      {old[2], "'type': 'object', 'dependentSchemas': {'a': {'type': '@'}}", false},
+      {modern, "'type': 'object', 'dependentSchemas': {'a': {'type': '@'}}", true},
+      {modern, "'type': 'object', 'dependentRequired': {'a': ['@'], 'b': []}", true},
+      {modern, "'type': 'object', 'properties': {'a': {'type': ['@', '@']}}", true},
+      {modern, "'type': 'array', 'items': {'type': '@'}", true},
+      {modern, "'type': 'array', 'prefixItems': [{}], 'items': {'type': '@'}", true}};
+  for (const auto& [dialect, keywords, is_known] : cases) {
+    const std::string text = "{'$schema': 'http" + std::string(dialect == modern ? "s" : "") +
+                             "://json-schema.org/" + dialect + "/schema', " + keywords + "}";
+    const absl::Status changed = JsonChange(absl::StrReplaceAll(text, {{"@", "number"}}),
+                                            absl::StrReplaceAll(text, {{"@", "integer"}}));
+    CAPTURE(text, changed);
+    CHECK((is_known ? absl::IsFailedPrecondition(changed) : changed.ok()));
+  }
+}
+
+TEST_CASE("unrelated JSON Schema constraints are incompatible in both directions", "[kafka]") {
+  const std::tuple<std::string, std::string, std::string> changes[] = {
+      {"{'multipleOf': 2}", "{'multipleOf': 3}", "MULTIPLE_OF_CHANGED"},
+      {"{'enum': [1]}", "{'enum': [2]}", "ENUM_ARRAY_CHANGED"},
+      {"{'dependencies': {'a': ['b']}}", "{'dependencies': {'a': ['c']}}",
+       "DEPENDENCY_ARRAY_CHANGED"},
+      {"{'allOf': [{'const': 1}]}", "{'oneOf': [{'const': 2}]}", "SUBSCHEMAS_CHANGED"},
+      {"{'allOf': [{'const': 1}]}", "{'oneOf': [{'const': 2}, {'const': 3}]}", "COMBINED_TYPE"},
+      {"{'oneOf': [{'const': 1}]}", "{'allOf': [{'const': 2}, {'const': 3}]}", "COMBINED_TYPE"}};
+  for (const auto& [one, other, difference] : changes) {
+    CHECK_THAT(JsonChange(one, other).ToString(), Catch::Contains(difference));
+    CHECK_THAT(JsonChange(other, one).ToString(), Catch::Contains(difference));
+  }
+}
+
 }  // namespace
 }  // namespace eventlog::kafka
