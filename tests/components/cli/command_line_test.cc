@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "components/cli/tool.h"
 #include "support/catch.h"
 
@@ -135,6 +136,62 @@ TEST_CASE("an option with an empty value does not consume the next argument", "[
   CHECK(refused.out.empty());
   CHECK(RunTool({"consume", place, "t", "--key=", "--json"}).out.empty());
   CHECK(RunTool({"group", "list", place}).out.empty());
+}
+
+TEST_CASE("an invalid option or input file is rejected with its cause", "[cli]") {
+  struct Case {
+    const char* command;  // '@' stands for the test's directory
+    const char* message;
+    const char* file = "";  // the contents of @file
+  };
+  const Case cases[] = {
+      {"serve --memory --read-only true", "cannot be combined"},
+      {"serve --memory --shared true", "cannot be combined"},
+      {"serve @log --shared --read-only true", "cannot be combined"},
+      {"serve @log --brokers 2 true", "requires --memory"},
+      {"serve @log --users @missing true", "missing"},
+      {"serve @log --users @file true", "contains no NAME", "\n"},
+      {"serve @log --users @file true", "entry 1", "alice"},
+      {"serve @log --users @file true", "entry 1", ":secret"},
+      {"serve @log --users @file true", "entry 1", "alice:"},
+      {"serve @log --users @file true", "entry 2", "alice:a\nalice:b"},
+      {"serve @log --http-topic t:@missing true", "missing"},
+      {"serve @log --tls-certificate @file true", "key"},
+      {"console @log --listen nowhere", "nowhere"},
+      {"restore @log s3://bucket", "comes first"},
+      {"restore @log @new --topic t", "continuous backup"},
+      {"restore @log @new --salvage", "continuous backup"},
+      {"restore @store @new --retry-for soon", "--retry-for"},
+      {"restore ftp://host @new", "s3://"},
+      {"backup @log @store --follow --every 0s", "--every"},
+      {"backup @log @store --follow --every 1ms", "interval"},
+      {"backup-status @store --log @log --max-behind soon", "--max-behind"},
+      {"backup-status @store --log @log --max-age soon", "--max-age"},
+      {"consume @log t --group g --from soon", "--from"},
+      {"consume @log t --until soon", "--until"},
+      {"outbox schema sqlite --table t", "--table"},
+      {"events describe @log e", "none"},
+      {"events erase @log e", "--stream or --tag"},
+      {"events erase @log e --tag t --within soon", "--within"},
+      {"events import @log e @missing", "missing"},
+      {"events import @log e @file --config x=1", "x", R"({"stream": "s", "type": "T"})"},
+      {"events import @log e @file", "invalid JSON", "{"},
+      {"events import @log e @file", "JSON object", "7"},
+      {"events import @log e @file", "newer version", R"({"export": 99})"},
+      {"events import @log e @file", "twice", R"({"type": "a", "type": "b"})"},
+      {"events import @log e @file", "must not be empty", R"({"erased_tag": null})"},
+      {"events import @log e @file", "array", R"({"stream": "s", "type": "T", "tags": 1})"},
+      {"events import @log e @file", "last line", "{\"head\": -1}\n{\"head\": -1}"}};
+  const TempDir directory;
+  REQUIRE(RunTool({"topic", "create", directory / "log", "t"}).exit_code == 0);
+  for (const Case& each : cases) {
+    CAPTURE(each.command, each.file);
+    WriteFileText(directory / "file", each.file);
+    const ToolResult result =
+        RunTool(absl::StrSplit(absl::StrReplaceAll(each.command, {{"@", directory / ""}}), ' '));
+    CHECK(result.exit_code > 0);
+    CHECK_THAT(result.err, Catch::Contains(each.message));
+  }
 }
 
 }  // namespace

@@ -182,5 +182,20 @@ TEST_CASE("dump exits with 1 for corrupt, unrecognized and missing files", "[cli
   CHECK(RunTool({"dump", directory / "none"}).exit_code == 1);
 }
 
+TEST_CASE("dump reads the golden files, and detects a changed byte in each", "[cli]") {
+  const std::pair<std::string, std::string> files[] = {{"v6/checkpoint", "transaction of producer"},
+                                                       {"v3/catalog", "topic "},
+                                                       {"v1/compacted_segment", "batch at"}};
+  const TempDir directory;
+  const std::string copy = directory / "copy";
+  for (const auto& [name, text] : files) {
+    CAPTURE(name);
+    WriteFileText(copy, ReadFileText(SourcePath("tests/support/golden/" + name + ".bin")));
+    CHECK_THAT(RunTool({"dump", copy, "--records"}).out, Catch::Contains(text));
+    FlipByte(copy, 20);
+    CHECK(RunTool({"dump", copy}).exit_code == 1);
+  }
+}
+
 }  // namespace
 }  // namespace eventlog::test

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <atomic>
 #include <filesystem>
 #include <string>
 #include <vector>
@@ -478,6 +479,83 @@ TEST_CASE("an SQLite view stores its checkpoint only with its transaction") {
   CHECK(view->Begin("sales").value_or(0) == 5'000'000'000);
   view->Rollback();
   sqlite3_close(connection);
+}
+
+// Interrupts one statement, on any of the connections that are opened during its lifetime.
+class FailingStatement {
+ public:
+  // Each statement counts twice: when it is prepared, and when it is run.
+  explicit FailingStatement(int number) {
+    left = number;
+    sqlite3_auto_extension(reinterpret_cast<void (*)()>(Install));
+  }
+  ~FailingStatement() {
+    sqlite3_reset_auto_extension();
+    left = 0;
+  }
+  FailingStatement(const FailingStatement&) = delete;
+  FailingStatement& operator=(const FailingStatement&) = delete;
+
+  static inline std::atomic<int> left = 0;
+
+ private:
+  static int Install(sqlite3* database, char** /*error*/, const void* /*api*/) {
+    const auto prepare = [](void*, int action, const char*, const char*, const char*, const char*) {
+      const bool is_statement = action != SQLITE_READ && action != SQLITE_FUNCTION;
+      return is_statement && --left == 0 ? SQLITE_DENY : SQLITE_OK;
+    };
+    const auto run = [](unsigned, void* connection, void*, void*) {
+      if (--left == 0) sqlite3_interrupt(static_cast<sqlite3*>(connection));
+      return 0;
+    };
+    sqlite3_set_authorizer(database, prepare, nullptr);
+    return sqlite3_trace_v2(database, SQLITE_TRACE_STMT, run, database);
+  }
+};
+
+// Copies one row from the outbox through the log to the table `seen`. Gives up after any error.
+bool RelayToInbox(World* world, bool* is_inserted) {
+  const auto catches_up = [](Connector& connector) {
+    while (connector.Describe().error.ok()) {
+      if (connector.CatchUp(absl::Milliseconds(10)).ok()) return true;
+    }
+    return false;
+  };
+  auto outbox = SqliteOutbox::Open(world->log, {.database = world->path, .delete_relayed = true});
+  if (!outbox.ok()) return false;
+  if (!std::exchange(*is_inserted, true)) {
+    world->host.Do(
+        R"(INSERT INTO eventlog_outbox(topic, value, headers) VALUES('t', 'v', '{"h": "1"}'))");
+  }
+  if (!catches_up(outbox->connector())) return false;
+  const auto apply = [](sqlite3* database, const Record& record) {
+    const std::string sql = "INSERT INTO seen VALUES ('" + *record.value +
+                            std::string(record.headers.view().Last("h").value_or("")) + "')";
+    return sqlite3_exec(database, sql.c_str(), nullptr, nullptr, nullptr) == SQLITE_OK
+               ? absl::OkStatus()
+               : absl::InternalError("");
+  };
+  auto inbox = Connector::Start(world->log, SqliteInbox({world->path, "in", apply}),
+                                {.name = "in", .topics = {"t"}});
+  return inbox.ok() && catches_up(*inbox);
+}
+
+TEST_CASE("the SQLite outbox and inbox deliver a row once, whichever statement fails", "[once]") {
+  int number = 0;
+  for (bool has_failed = true; has_failed;) {
+    World world;
+    world.host.Do("CREATE TABLE seen(value); PRAGMA busy_timeout = 60000");
+    bool is_inserted = false;
+    {
+      const FailingStatement fault(++number);
+      RelayToInbox(&world, &is_inserted);
+      has_failed = FailingStatement::left <= 0;
+    }
+    CAPTURE(number);
+    REQUIRE(RelayToInbox(&world, &is_inserted));
+    REQUIRE(world.host.Get("SELECT ifnull(group_concat(value), '') FROM seen") == "v1");
+  }
+  CHECK(number > 30);
 }
 
 }  // namespace

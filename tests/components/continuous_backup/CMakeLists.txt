@@ -1,6 +1,7 @@
 eventlog_test(continuous_backup
   clock_test.cc crash_test.cc deletion_race_test.cc fencing_test.cc history_test.cc replica_test.cc
-  restore_test.cc salvage_test.cc store_faults_test.cc topic_restore_test.cc upload_test.cc)
+  restore_test.cc salvage_test.cc store_faults_test.cc topic_restore_test.cc upload_test.cc
+  object_format_test.cc)
 target_link_libraries(continuous_backup_tests PRIVATE
   eventlog_continuous_backup eventlog_event_store eventlog_lab eventlog_replication)
 if(TARGET eventlog_encrypted_store)

@@ -1,4 +1,7 @@
 // A store that is unreachable, slow or full, or that loses responses.
+#include <cctype>
+#include <mutex>
+
 #include "absl/time/clock.h"
 #include "components/continuous_backup/shipped_log.h"
 #include "eventlog/testing/fault_file_system.h"
@@ -223,6 +226,59 @@ TEST_CASE_METHOD(ShippedLog, "FinishMaintenance does not repeat a slow expiry th
   Must(backup.FinishMaintenance(absl::Minutes(1)));
   CHECK(deletions <= 3);
   CHECK_THAT(backup.Describe().warning, Catch::Contains("maintenance failed: denied"));
+}
+
+// A backup that resumes an existing store, and later uploads a new base and expires the old one.
+struct FailingBackup : ShippedLog {
+  ~FailingBackup() { backup = {}; }
+
+  // Fails the first call, on the log or the store, whose kind is not in `tried`. Returns false if
+  // there is none.
+  bool Run(std::set<std::string>* tried) {
+    Append("a");
+    Open();
+    Ship();
+    files.Intercept([this, tried](const FaultFileSystem::Call& call) {
+      const std::lock_guard lock(mutex);
+      std::string kind = std::string(call.name) + call.path;
+      std::erase_if(kind, [](char each) { return std::isxdigit(each) != 0; });
+      kind += std::exchange(previous_kind, kind) + std::to_string(phase);
+      if (has_failed || !tried->insert(kind).second) return absl::OkStatus();
+      has_failed = true;
+      return FaultFileSystem::ErrorOf(FaultFileSystem::Fault::kIoError, call);
+    });
+    ContinuousBackupOptions options = BackupOptions();
+    options.store = DirectoryStore("store", options.file_system = &files);
+    for (const bool verify : {false, true}) {
+      options.verify = verify;
+      backup = ContinuousBackup::Start(options).value_or(ContinuousBackup());
+      for (int i = 0; i < 2; ++i) {
+        ++phase;
+        Append("b");
+        if (TryShip().ok()) REQUIRE(RestoredState() == StateOf(&log));
+        clock.Advance(2 * kKeep);
+        Must(log.RunMaintenance());
+      }
+      backup.FinishMaintenance(absl::Minutes(1)).IgnoreError();
+    }
+    backup.Close();
+    Ship();
+    REQUIRE(RestoredState() == StateOf(&log));
+    return has_failed;
+  }
+
+  FaultFileSystem files{&disk};
+  std::mutex mutex;
+  std::string previous_kind;
+  std::atomic<int> phase = 0;
+  bool has_failed = false;
+};
+
+TEST_CASE("a backup stores only correct points, whichever file system call fails",
+          "[backup][once]") {
+  std::set<std::string> tried;
+  while (FailingBackup().Run(&tried)) continue;
+  CHECK(tried.size() > 50);
 }
 
 }  // namespace

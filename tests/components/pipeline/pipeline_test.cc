@@ -191,5 +191,38 @@ TEST_CASE("serve runs the connectors of a pipeline file", "[pipeline]") {
   CHECK(test::RunTool({"consume", directory / "log", "orders"}).out == "paid\n");
 }
 
+TEST_CASE("a pipeline setting of the wrong type is rejected", "[pipeline]") {
+  const std::pair<std::string, std::string> settings[] = {
+      {"to = 's3://b'\nendpoint = 1", "must be a string"},
+      {"to = 's3://b'\nobject_bytes = 'x'", "must be an integer"},
+      {"to = 's3://b'\nobject_age = 'soon'", "must be a duration"},
+      {"to = 's3://b'\nmax_poll_records = 5_000_000_000", "'max_poll_records'"},
+      {"to = 's3://b'\nmax_poll_records = -5_000_000_000", "'max_poll_records'"},
+      {"to = 's3://b'\ntopics = [1]", "must be a list of strings"},
+      {"to = 'elasticsearch://b'\nby_key = 'yes'", "must be true or false"},
+      {"to = 'kafka:b'", "must be kafka://HOST:PORT"},
+      {"to = 'kafka://b:1'\nconfigs = ['acks']", "must list KEY=VALUE"},
+      {"from = 'mysql://b:0'", "has no valid port"},
+      {"from = 'mysql://b:65536'", "has no valid port"},
+      {"from = 'ftp://b'", "or be \"http\""}};
+  for (const auto& [text, why] : settings) CHECK_THAT(ErrorIn("[a]\n" + text), Contains(why));
+}
+
+TEST_CASE("connect checks a mirror of a pipeline file against its cluster", "[pipeline]") {
+  const TempDir directory;
+  const std::string file = directory / "pipeline.toml";
+  const auto check = [&](const std::string& settings) {
+    const std::string script =
+        "printf \"[a]\\nto = 'kafka://$KAFKA_BOOTSTRAP_SERVERS'\\ntopics = ['t']\\n" + settings +
+        "\" >$1 && $0 connect $1.log $1 --check";
+    return test::RunTool(
+        {"serve", "--memory", "--", "sh", "-c", script, test::BuiltPath("bin/eventlog"), file});
+  };
+  CHECK(check("configs = ['linger.ms=1']").out == "[a] is fine\n");
+  const test::ToolResult invalid = check("replication_factor = 0");
+  CHECK(invalid.exit_code == 1);
+  CHECK_THAT(invalid.out, Contains("replication_factor"));
+}
+
 }  // namespace
 }  // namespace eventlog::pipeline

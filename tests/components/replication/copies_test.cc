@@ -1,6 +1,7 @@
 // Tests full copies of the log, with concurrent writes and machine failures.
 
 #include "components/replication/machines.h"
+#include "eventlog/testing/fault_file_system.h"
 #include "io/durable_file.h"
 #include "support/catch.h"
 
@@ -183,6 +184,50 @@ TEST_CASE("a follower erases deleted records from its journal", "[replication]")
   machines.Run(leader, absl::Seconds(1));
   machines.Run(follower, absl::Minutes(3));
   CHECK(!has_secret());
+}
+
+// Makes a full copy while one file system call fails on the leader or on the follower, and restarts
+// both. Returns false if there are fewer calls.
+bool CopyWithFailingCall(int machine, int64_t failing) {
+  Machines machines;
+  FaultFileSystem files[] = {FaultFileSystem(&machines.disks[0]),
+                             FaultFileSystem(&machines.disks[1])};
+  {
+    Log standalone = *Log::Open(machines.LogOn(&files[0]));
+    const Topic topic = *standalone.OpenTopic("t");
+    REQUIRE(topic.AppendAll({{.value = "a"}, {.value = "b"}, {.value = "c"}}).ok());
+    REQUIRE(topic.DeleteRecords(0, 1).ok());
+    REQUIRE(standalone.AlterOffsets("g", {{"t", 0, 2}}).ok());
+  }
+  files[machine].ResetCounts();
+  files[machine].Intercept([failing](const FaultFileSystem::Call& call) {
+    if (call.number != failing) return absl::OkStatus();
+    return FaultFileSystem::ErrorOf(FaultFileSystem::Fault::kIoError, call);
+  });
+  {
+    auto leader = machines.TryOpen(&files[0], "a", ""),
+         follower = machines.TryOpen(&files[1], "b", "a");
+    for (int i = 0; i < 20 && leader.ok() && follower.ok(); ++i) {
+      machines.clock.Advance(absl::Milliseconds(50));
+      (machine == 0 ? follower : leader)->log().RunMaintenance().IgnoreError();
+    }
+  }
+  const bool has_failed = files[machine].Count() >= failing;
+  files[machine].Heal();
+  Replica leader = machines.Open(&files[0], "a"), follower = machines.Open(&files[1], "b", "a");
+  machines.Run(leader, absl::Seconds(2));
+  REQUIRE(EndOf(follower, "t") == 3);
+  CHECK(follower.log().OpenTopic("t")->GetWatermarks(0)->log_start_offset == 1);
+  CHECK(follower.log().CommittedOffsets("g")->at(0).offset == 2);
+  return has_failed;
+}
+
+TEST_CASE("a full copy completes after an I/O error at any call", "[replication]") {
+  const int machine = GENERATE(0, 1);
+  for (int64_t failing = 1;; ++failing) {
+    CAPTURE(machine, failing);
+    if (!CopyWithFailingCall(machine, failing)) break;
+  }
 }
 
 }  // namespace
