@@ -94,8 +94,7 @@ absl::StatusOr<int> RunBackup(const BackupCommand& command, Output* output) {
     EVENTLOG_ASSIGN_OR_RETURN(const Ends ends, EndsOf(target));
     text += fmt::format(", new records since the last one: {}", CountNew(*older, ends));
   }
-  EVENTLOG_RETURN_IF_ERROR(output->Append(text + "\n"));
-  return kExitGood;
+  return PrintReport(text + "\n", output);
 }
 
 void NoteRootOwnership(const std::string& directory) {
@@ -115,10 +114,10 @@ absl::StatusOr<int> RunRestore(const RestoreCommand& command, Output* output) {
   NoteRootOwnership(command.directory);
   EVENTLOG_ASSIGN_OR_RETURN(const absl::Time time,
                             internal::ReadBackupTime(FileSystem::Posix(), command.directory));
-  EVENTLOG_RETURN_IF_ERROR(output->Append(fmt::format(
-      "restored {} as of {}: {} verified\n", command.directory,
-      text::TimeText(absl::ToUnixMillis(time)), HumanBytes(SegmentBytes(command.directory)))));
-  return kExitGood;
+  return PrintReport(fmt::format("restored {} as of {}: {} verified\n", command.directory,
+                                 text::TimeText(absl::ToUnixMillis(time)),
+                                 HumanBytes(SegmentBytes(command.directory))),
+                     output);
 }
 
 }  // namespace eventlog::inline v1::cli

@@ -267,8 +267,7 @@ absl::StatusOr<int> RunBench(const BenchCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto scratch, Scratch::Make(command.directory));
   EVENTLOG_ASSIGN_OR_RETURN(Figures figures, Bench(scratch->path(), command.seconds).Run());
   if (StopRequested()) return kExitFailed;
-  EVENTLOG_RETURN_IF_ERROR(output->Append(command.json ? JsonText(&figures) : PlainText(&figures)));
-  return kExitGood;
+  return PrintReport(command.json ? JsonText(&figures) : PlainText(&figures), output);
 }
 
 }  // namespace eventlog::inline v1::cli

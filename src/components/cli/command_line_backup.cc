@@ -29,9 +29,7 @@ absl::StatusOr<int> RunAnyRestore(const RestoreCommand& command, Output* output)
     return !IsUrl(directory) && internal::ReadSourceMetadata(FileSystem::Posix(), directory).ok();
   };
   if (command.if_missing && has_log(command.directory)) {
-    EVENTLOG_RETURN_IF_ERROR(
-        output->Append(command.directory + " has a log: nothing to restore\n"));
-    return kExitGood;
+    return PrintReport(command.directory + " has a log: nothing to restore\n", output);
   }
   const bool is_plain = has_log(command.backup);
   if (is_plain && (!command.topic.empty() || command.salvage)) {

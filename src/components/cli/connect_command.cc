@@ -49,8 +49,7 @@ absl::StatusOr<int> RunOutboxSchema(const OutboxSchemaCommand& command, Output* 
   EVENTLOG_ASSIGN_OR_RETURN(
       const std::string sql,
       pipeline::OutboxSchema(command.is_postgres ? std::optional(command.table) : std::nullopt));
-  EVENTLOG_RETURN_IF_ERROR(output->Append(sql));
-  return kExitGood;
+  return PrintReport(sql, output);
 }
 
 }  // namespace eventlog::inline v1::cli

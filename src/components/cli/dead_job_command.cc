@@ -90,16 +90,14 @@ absl::StatusOr<int> RunQueueDead(const DeadJobCommand& command, Output* output) 
   } else {
     for (const DeadJob& dead : jobs) text += (text.empty() ? "" : "\n") + TextOfDeadJob(dead);
   }
-  EVENTLOG_RETURN_IF_ERROR(output->Append(text));
-  return kExitGood;
+  return PrintReport(text, output);
 }
 
 absl::StatusOr<int> RunQueueRetry(const DeadJobCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenDeadJobs(command, /*writes=*/true));
   EVENTLOG_RETURN_IF_ERROR(DeadJobsOf(&log, command).Retry(command.ids));
   EVENTLOG_RETURN_IF_ERROR(log.Close());
-  EVENTLOG_RETURN_IF_ERROR(output->Append(fmt::format("{} put back\n", command.ids.size())));
-  return kExitGood;
+  return PrintReport(fmt::format("{} put back\n", command.ids.size()), output);
 }
 
 absl::StatusOr<int> RunQueueDiscard(const DeadJobCommand& command, Output* output) {
@@ -114,8 +112,7 @@ absl::StatusOr<int> RunQueueDiscard(const DeadJobCommand& command, Output* outpu
     EVENTLOG_RETURN_IF_ERROR(DeadJobsOf(&log, command).Discard(command.ids));
   }
   EVENTLOG_RETURN_IF_ERROR(log.Close());
-  EVENTLOG_RETURN_IF_ERROR(output->Append(fmt::format("{} discarded\n", count)));
-  return kExitGood;
+  return PrintReport(fmt::format("{} discarded\n", count), output);
 }
 
 }  // namespace eventlog::inline v1::cli

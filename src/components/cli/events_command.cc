@@ -38,11 +38,6 @@ absl::StatusOr<OpenedStore> OpenEventStore(const EventsCommand& command, bool wr
   return OpenedStore{std::move(log), std::move(store)};
 }
 
-absl::StatusOr<int> PrintReport(const std::string& report, Output* output) {
-  EVENTLOG_RETURN_IF_ERROR(output->Append(report));
-  return kExitGood;
-}
-
 std::string TextOfTime(absl::Time time) { return text::TimeText(absl::ToUnixMillis(time)); }
 
 std::string TextOfErasure(const Erasure& erasure) {

@@ -185,8 +185,7 @@ absl::StatusOr<int> RunEventsImport(const EventsImportCommand& command, Output* 
     }
     return kExitFailed;
   }
-  EVENTLOG_RETURN_IF_ERROR(output->Append(fmt::format("{} events imported\n", *events)));
-  return kExitGood;
+  return PrintReport(fmt::format("{} events imported\n", *events), output);
 }
 
 }  // namespace eventlog::inline v1::cli

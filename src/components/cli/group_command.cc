@@ -105,8 +105,7 @@ absl::StatusOr<int> RunGroupList(const GroupCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const inspect::StoredLog log,
                             inspect::StoredLog::Read(FileSystem::Posix(), command.directory));
   EVENTLOG_ASSIGN_OR_RETURN(const auto groups, log.ReadGroups());
-  EVENTLOG_RETURN_IF_ERROR(output->Append(NameReport("group", NamesOf(groups), command.json)));
-  return kExitGood;
+  return PrintReport(NameReport("group", NamesOf(groups), command.json), output);
 }
 
 absl::StatusOr<int> RunGroupDescribe(const GroupCommand& command, Output* output) {
@@ -162,9 +161,7 @@ absl::StatusOr<int> ResetOffsets(const GroupResetCommand& command, Output* outpu
   }
   if (!command.dry_run) EVENTLOG_RETURN_IF_ERROR(log.AlterOffsets(command.group, offsets));
   EVENTLOG_RETURN_IF_ERROR(log.Close());
-  EVENTLOG_RETURN_IF_ERROR(
-      output->Append(command.json ? ResetJson(resets) : ResetText(resets, command.dry_run)));
-  return kExitGood;
+  return PrintReport(command.json ? ResetJson(resets) : ResetText(resets, command.dry_run), output);
 }
 
 absl::StatusOr<int> RunGroupDelete(const GroupCommand& command, Output*) {

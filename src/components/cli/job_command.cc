@@ -123,8 +123,7 @@ absl::StatusOr<int> RunQueueCount(const JobCommand& command, Output* output) {
                    {"waiting", counts.waiting},
                    {"running", counts.running}});
   }
-  EVENTLOG_RETURN_IF_ERROR(output->Append(command.json ? JsonReport(all) : table.ToString()));
-  return kExitGood;
+  return PrintReport(command.json ? JsonReport(all) : table.ToString(), output);
 }
 
 absl::StatusOr<int> RunQueueJobs(const JobCommand& command, Output* output) {
@@ -148,18 +147,17 @@ absl::StatusOr<int> RunQueueJobs(const JobCommand& command, Output* output) {
   if (command.json) {
     for (const FoundJob& found : listed) all.push_back(JsonOfJob(found));
   }
-  EVENTLOG_RETURN_IF_ERROR(output->Append(command.json ? JsonReport(all) : TableOfJobs(listed)));
-  return kExitGood;
+  return PrintReport(command.json ? JsonReport(all) : TableOfJobs(listed), output);
 }
 
 absl::StatusOr<int> RunQueueJob(const JobCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const OpenedJobs jobs, OpenJobs(command, /*writes=*/false));
   EVENTLOG_ASSIGN_OR_RETURN(const FoundJob found, FindJob(jobs, command));
   const std::string& outcome = found.job.outcome;
-  EVENTLOG_RETURN_IF_ERROR(output->Append(
+  return PrintReport(
       command.json ? JsonReport(JsonOfJob(found))
-                   : TableOfJobs({found}) + (outcome.empty() ? "" : "outcome: " + outcome + "\n")));
-  return kExitGood;
+                   : TableOfJobs({found}) + (outcome.empty() ? "" : "outcome: " + outcome + "\n"),
+      output);
 }
 
 absl::StatusOr<int> RunQueueCancel(const JobCommand& command, Output* /*output*/) {
@@ -184,9 +182,7 @@ absl::StatusOr<int> RunQueuePurge(const JobCommand& command, Output* output) {
   }
   EVENTLOG_RETURN_IF_ERROR(jobs.log.Close());
   const char* const note = command.dry_run ? "a dry run: nothing was changed\n" : "";
-  EVENTLOG_RETURN_IF_ERROR(
-      output->Append(command.json ? JsonReport(all) : table.ToString() + note));
-  return kExitGood;
+  return PrintReport(command.json ? JsonReport(all) : table.ToString() + note, output);
 }
 
 }  // namespace eventlog::inline v1::cli

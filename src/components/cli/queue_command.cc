@@ -88,8 +88,7 @@ absl::StatusOr<int> RunQueueList(const QueueCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const StoredLog log,
                             StoredLog::Read(FileSystem::Posix(), command.directory));
   EVENTLOG_ASSIGN_OR_RETURN(const auto queues, log.ReadQueues());
-  EVENTLOG_RETURN_IF_ERROR(output->Append(NameReport("queue", NamesOf(queues), command.json)));
-  return kExitGood;
+  return PrintReport(NameReport("queue", NamesOf(queues), command.json), output);
 }
 
 absl::StatusOr<int> RunQueueDescribe(const QueueCommand& command, Output* output) {
@@ -107,8 +106,7 @@ absl::StatusOr<int> RunQueueDescribe(const QueueCommand& command, Output* output
     }
   }
   if (!command.json) return kExitGood;
-  EVENTLOG_RETURN_IF_ERROR(output->Append(JsonReport(all)));
-  return kExitGood;
+  return PrintReport(JsonReport(all), output);
 }
 
 absl::StatusOr<int> RunQueueReset(const GroupResetCommand& command, Output* output) {

@@ -21,8 +21,7 @@ absl::StatusOr<int> RunReplicaStatus(const ReplicaStatusCommand& command, Output
   const auto json = [&] {
     return ToJson(*report).dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
   };
-  EVENTLOG_RETURN_IF_ERROR(output->Append(command.json ? json() + "\n" : ToText(*report)));
-  return kExitGood;
+  return PrintReport(command.json ? json() + "\n" : ToText(*report), output);
 }
 
 }  // namespace eventlog::inline v1::cli

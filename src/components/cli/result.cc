@@ -1,6 +1,7 @@
 #include "cli/result.h"
 
 #include "eventlog/errors.h"
+#include "eventlog/status_macros.h"
 
 namespace eventlog::inline v1::cli {
 
@@ -31,6 +32,11 @@ int ExitCodeOf(const absl::Status& status) {
     default:
       return kExitFailed;
   }
+}
+
+absl::StatusOr<int> PrintReport(std::string_view report, Output* output) {
+  EVENTLOG_RETURN_IF_ERROR(output->Append(report));
+  return kExitGood;
 }
 
 }  // namespace eventlog::inline v1::cli

@@ -2,9 +2,11 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "cli/output.h"
 
 namespace eventlog::inline v1::cli {
 
@@ -19,5 +21,8 @@ std::string Describe(const absl::Status& status);
 // Returns kExitUsage for an invalid command line, kExitGood for OK and for Cancelled (the reader
 // closed the output pipe), and otherwise kExitFailed.
 int ExitCodeOf(const absl::Status& status);
+
+// Prints the last output of a command that has succeeded, and returns its exit code.
+absl::StatusOr<int> PrintReport(std::string_view report, Output* output);
 
 }  // namespace eventlog::inline v1::cli

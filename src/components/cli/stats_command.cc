@@ -166,9 +166,7 @@ std::string JsonText(const LogStats& stats) {
 
 absl::StatusOr<int> RunStats(const StatsCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const LogStats stats, Collect(command.directory));
-  EVENTLOG_RETURN_IF_ERROR(
-      output->Append(command.json ? JsonText(stats) : PlainText(command.directory, stats)));
-  return kExitGood;
+  return PrintReport(command.json ? JsonText(stats) : PlainText(command.directory, stats), output);
 }
 
 }  // namespace eventlog::inline v1::cli

@@ -192,9 +192,9 @@ absl::StatusOr<int> RunStoreBackup(const BackupCommand& command, Output* output)
   if (command.follow || status.errors > 0) {
     EVENTLOG_RETURN_IF_ERROR(CheckStore({.store = options.store}));
   }
-  EVENTLOG_RETURN_IF_ERROR(output->Append(fmt::format(
-      "{} is up to date: {} uploaded\n", command.target, HumanBytes(status.uploaded_bytes))));
-  return kExitGood;
+  return PrintReport(fmt::format("{} is up to date: {} uploaded\n", command.target,
+                                 HumanBytes(status.uploaded_bytes)),
+                     output);
 }
 
 absl::StatusOr<int> RunStoreRestore(const RestoreCommand& command, Output* output) {
@@ -213,9 +213,7 @@ absl::StatusOr<int> RunStoreRestore(const RestoreCommand& command, Output* outpu
   EVENTLOG_ASSIGN_OR_RETURN(const bool is_empty,
                             command.if_missing ? IsEmptyStore(command, options.store) : false);
   if (is_empty) {
-    EVENTLOG_RETURN_IF_ERROR(
-        output->Append(command.backup + " has no restore point: nothing to restore\n"));
-    return kExitGood;
+    return PrintReport(command.backup + " has no restore point: nothing to restore\n", output);
   }
   std::vector<LostRecords> losses;
   options.on_loss = [&losses](const LostRecords& lost) { losses.push_back(lost); };
@@ -238,8 +236,7 @@ absl::StatusOr<int> RunStoreRestore(const RestoreCommand& command, Output* outpu
         "warning: records that were erased or deleted after that time are back; repeat those "
         "erasures");
   }
-  EVENTLOG_RETURN_IF_ERROR(output->Append(RestoreSummary(command, *point, losses)));
-  return kExitGood;
+  return PrintReport(RestoreSummary(command, *point, losses), output);
 }
 
 absl::StatusOr<int> RunStoreStatus(const BackupStatusCommand& command, Output* output) {

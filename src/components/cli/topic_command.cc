@@ -125,8 +125,7 @@ absl::StatusOr<int> RunTopicList(const TopicCommand& command, Output* output) {
                             inspect::StoredLog::Read(FileSystem::Posix(), command.directory));
   std::vector<std::string> names;
   for (const internal::CatalogTopic* topic : log.Topics()) names.push_back(topic->name);
-  EVENTLOG_RETURN_IF_ERROR(output->Append(NameReport("topic", names, command.json)));
-  return kExitGood;
+  return PrintReport(NameReport("topic", names, command.json), output);
 }
 
 absl::StatusOr<int> RunTopicDescribe(const TopicCommand& command, Output* output) {
@@ -149,9 +148,7 @@ absl::StatusOr<int> RunTopicDescribe(const TopicCommand& command, Output* output
       EVENTLOG_RETURN_IF_ERROR(output->Append(TopicText(*topic, *sizes)));
     }
   }
-  EVENTLOG_RETURN_IF_ERROR(
-      output->Append(command.json ? JsonReport(all) : std::string(CountNote(log))));
-  return kExitGood;
+  return PrintReport(command.json ? JsonReport(all) : std::string(CountNote(log)), output);
 }
 
 absl::StatusOr<int> RunTopicDelete(const TopicCommand& command, Output*) {

@@ -46,8 +46,7 @@ absl::StatusOr<int> ListObstacles(Log& log, const KafkaMirrorOptions& options, O
     EVENTLOG_RETURN_IF_ERROR(output->Append(obstacle + "\n"));
   }
   if (!obstacles.empty()) return kExitFailed;
-  EVENTLOG_RETURN_IF_ERROR(output->Append("the cluster takes everything\n"));
-  return kExitGood;
+  return PrintReport("the cluster takes everything\n", output);
 }
 
 // Returns the mirror's current warnings, one line each.
@@ -127,8 +126,7 @@ absl::StatusOr<int> RunHandOver(const HandOverCommand& command, Output* output) 
   const std::string& directory = command.mirror.directory;
   if (command.cancel) {
     EVENTLOG_RETURN_IF_ERROR(KafkaMirror::CancelHandOver(directory));
-    EVENTLOG_RETURN_IF_ERROR(output->Append(directory + " can be written again\n"));
-    return kExitGood;
+    return PrintReport(directory + " can be written again\n", output);
   }
   MirrorCommand mirror = command.mirror;
   if (mirror.options.kafka.bootstrap_servers.empty()) {
@@ -142,10 +140,9 @@ absl::StatusOr<int> RunHandOver(const HandOverCommand& command, Output* output) 
   if (copied != kExitGood) return copied;
   EVENTLOG_RETURN_IF_ERROR(
       KafkaMirror::HandOver(directory, options, absl::Seconds(command.timeout_seconds)));
-  EVENTLOG_RETURN_IF_ERROR(
-      output->Append(fmt::format("{} has everything, and {} can only be read from now on\n",
-                                 options.kafka.bootstrap_servers, directory)));
-  return kExitGood;
+  return PrintReport(fmt::format("{} has everything, and {} can only be read from now on\n",
+                                 options.kafka.bootstrap_servers, directory),
+                     output);
 }
 
 }  // namespace eventlog::inline v1::cli
