@@ -12,16 +12,13 @@ namespace {
 template <typename Request, typename Response>
 Response RefuseEach(Request* request, ErrorCode code) {
   Response refused;
-  VisitLists(*request, [&]<typename List>(List& list, AclResource /*type*/) {
-    auto* const elements = ListIn(list);
-    if (elements == nullptr) return;
-    using Element = typename std::remove_pointer_t<decltype(elements)>::value_type;
+  VisitLists(*request, [&]<typename Element>(std::vector<Element>& elements, AclResource /*type*/) {
     auto& answers = ResultsFor<Element>(refused);
     using Answer = typename std::remove_reference_t<decltype(answers)>::value_type;
-    for (const Element& element : *elements) {
+    for (const Element& element : elements) {
       answers.push_back(RefusedPart<Answer>(element, code));
     }
-    elements->clear();
+    elements.clear();
   });
   return refused;
 }

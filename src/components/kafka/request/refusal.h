@@ -23,9 +23,17 @@ inline AclResource TypeOfKey(const FindCoordinatorRequest& request) {
                                                      : AclResource::kTransactionalId;
 }
 
-// Calls `visit` with each list in a request, and the resource type of its elements.
+// Calls `visit_list` with each list in a request that is not null, and the resource type of its
+// elements.
 template <typename Request, typename Visit>
-void VisitLists(Request& request, const Visit& visit) {
+void VisitLists(Request& request, const Visit& visit_list) {
+  [[maybe_unused]] const auto visit = [&visit_list](auto& list, AclResource type) {
+    if constexpr (requires { list.has_value(); }) {
+      if (list.has_value()) visit_list(*list, type);
+    } else {
+      visit_list(list, type);
+    }
+  };
   constexpr AclResource kNone = {};
   if constexpr (requires { request.topics; }) visit(request.topics, AclResource::kTopic);
   if constexpr (requires { request.topic_names; }) visit(request.topic_names, AclResource::kTopic);
@@ -82,15 +90,6 @@ auto& ResultsFor(Response& response) {
   } else {
     return ResultsIn(response);
   }
-}
-
-template <typename T>
-std::vector<T>* ListIn(std::vector<T>& list) {
-  return &list;
-}
-template <typename T>
-std::vector<T>* ListIn(std::optional<std::vector<T>>& list) {
-  return list.has_value() ? &*list : nullptr;
 }
 
 // Builds the error entry for one request element, such as a topic or group. Copies the element's

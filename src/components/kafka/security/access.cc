@@ -71,6 +71,7 @@ class RequestAuthorizer {
   // Returns kNone if the request's required operations are allowed on the resource. Also returns
   // kNone if `name` is nullopt, which means that the resource does not exist.
   ErrorCode Check(AclResource type, const std::optional<std::string>& name) const {
+    if (type == AclResource{}) return ErrorCode::kNone;  // the element is not a resource
     const bool is_allowed = std::all_of(needs_->begin(), needs_->end(), [&](const Need& need) {
       return need.type != type || !name.has_value() || Allow(need.operation, type, *name);
     });
@@ -88,6 +89,21 @@ class RequestAuthorizer {
   void Hide(const Request& request, Response* response) const;
 
  private:
+  using Resources = std::vector<std::pair<AclResource, std::string>>;
+
+  ErrorCode CheckEach(const Resources& named, bool needs_cluster) const {
+    for (const auto& [type, name] : named) {
+      const ErrorCode code = Check(type, name);
+      if (code != ErrorCode::kNone) return code;
+    }
+    return needs_cluster ? Check(AclResource::kCluster, std::string(kClusterName))
+                         : ErrorCode::kNone;
+  }
+  std::optional<std::string> NameOrTopicOf(std::optional<std::string> name, const Uuid* id) const {
+    if (name.has_value() && !name->empty()) return name;
+    const auto topic = id == nullptr ? nullptr : topics_->ById(*id).topic;
+    return topic == nullptr ? std::nullopt : std::optional(*topic->name());
+  }
   template <typename Element>
   std::optional<std::string> NameOf(const Element& element) const;
   template <typename Topic>
@@ -113,13 +129,13 @@ std::optional<std::string> RequestAuthorizer::NameOf(const Element& element) con
     return element;
   } else if constexpr (requires { element.group_id; }) {
     return element.group_id;
+  } else if constexpr (requires {
+                         element.name;
+                         element.topic_id;
+                       }) {
+    return NameOrTopicOf(element.name, &element.topic_id);
   } else if constexpr (requires { element.name; }) {
-    std::optional<std::string> name = element.name;
-    if (name.has_value() && !name->empty()) return name;
-    if constexpr (requires { element.topic_id; }) {
-      const auto topic = topics_->ById(element.topic_id).topic;
-      if (topic != nullptr) return *topic->name();
-    }
+    return NameOrTopicOf(element.name, nullptr);
   } else if constexpr (requires { element.topic_name; }) {
     return element.topic_name;
   }
@@ -128,7 +144,7 @@ std::optional<std::string> RequestAuthorizer::NameOf(const Element& element) con
 
 template <typename Request>
 ErrorCode RequestAuthorizer::CheckAll(const Request& request) const {
-  std::vector<std::pair<AclResource, std::string>> named;
+  Resources named;
   bool needs_cluster = true;
   // config requests are authorized separately for each resource
   if constexpr (requires { request.resources; }) needs_cluster = false;
@@ -159,12 +175,7 @@ ErrorCode RequestAuthorizer::CheckAll(const Request& request) const {
     needs_cluster = !request.transactions.empty();
     if (needs_cluster) named.clear();
   }
-  if (needs_cluster) named.emplace_back(AclResource::kCluster, kClusterName);
-  for (const auto& [type, name] : named) {
-    const ErrorCode code = Check(type, name);
-    if (code != ErrorCode::kNone) return code;
-  }
-  return ErrorCode::kNone;
+  return CheckEach(named, needs_cluster);
 }
 
 template <typename Request, typename Element>
@@ -174,7 +185,6 @@ ErrorCode RequestAuthorizer::CheckPart(const Request& request, const Element& el
     const AclResource own = TypeOf(element.type);
     return Check(own, own == AclResource::kCluster ? std::string(kClusterName) : element.name);
   } else {
-    if (type == AclResource{}) return ErrorCode::kNone;
     const std::optional<std::string> name = NameOf(element);
     const ErrorCode code = Check(type, name);
     if constexpr (requires { request.allow_auto_topic_creation; }) {
@@ -310,13 +320,10 @@ bool AdmitAs(const RequestAuthorizer& authorizer, const internal::Engine& engine
     is_reduced = request.topics.empty();
     is_empty = is_reduced && !NameAll(authorizer, engine.topics().Names(), &request);
   }
-  VisitLists(request, [&]<typename List>(List& list, AclResource type) {
-    auto* const elements = ListIn(list);
-    if (elements == nullptr) return;
-    using Element = typename std::remove_pointer_t<decltype(elements)>::value_type;
+  VisitLists(request, [&]<typename Element>(std::vector<Element>& elements, AclResource type) {
     auto& answers = ResultsFor<Element>(refused);
     using Answer = typename std::remove_reference_t<decltype(answers)>::value_type;
-    const std::size_t erased = std::erase_if(*elements, [&](const Element& element) {
+    const std::size_t erased = std::erase_if(elements, [&](const Element& element) {
       const ErrorCode part =
           code != ErrorCode::kNone ? code : authorizer.CheckPart(request, element, type);
       // A DescribeLogDirs response has no field in which to report a rejected topic.
@@ -327,7 +334,7 @@ bool AdmitAs(const RequestAuthorizer& authorizer, const internal::Engine& engine
     });
     is_reduced = is_reduced || erased > 0;
     // A Metadata response must list the brokers even if all topics are rejected.
-    is_empty = is_empty || (erased > 0 && elements->empty() && !requires { refused.brokers; });
+    is_empty = is_empty || (erased > 0 && elements.empty() && !requires { refused.brokers; });
   });
   if constexpr (requires { request.acks; }) {
     // With acks=0 there is no response, so closing the connection is the only way to signal an
@@ -339,8 +346,7 @@ bool AdmitAs(const RequestAuthorizer& authorizer, const internal::Engine& engine
   if (is_reduced) exchange->Replace(request);
   exchange->ChangeResponse<Response>([authorizer, request, refused](Response* response) mutable {
     authorizer.Hide(request, response);
-    VisitLists(request, [&]<typename List>(List& list, AclResource) {
-      using Element = typename std::remove_pointer_t<decltype(ListIn(list))>::value_type;
+    VisitLists(request, [&]<typename Element>(const std::vector<Element>&, AclResource) {
       MoveAll(&ResultsFor<Element>(refused), &ResultsFor<Element>(*response));
     });
   });
