@@ -57,8 +57,9 @@ absl::Status KafkaConsumer::MoveTo(PartitionStates::iterator state, int64_t offs
   const absl::Duration deadline = Now() + kRetryTimeout;
   while (true) {
     const PartitionList list = ListOf({&to, 1});
+    // This waits only for librdkafka's own thread. Before 2.1, a timeout counts as microseconds.
     rd_kafka_error_t* const error =
-        rd_kafka_seek_partitions(client_->get(), list.get(), kRequestTimeoutMs);
+        rd_kafka_seek_partitions(client_->get(), list.get(), /*timeout_ms=*/-1);
     EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(error, "seeking"));
     const rd_kafka_resp_err_t moved = list->elems[0].err;
     if (moved == RD_KAFKA_RESP_ERR__STATE && options_.auto_offset_reset == AutoOffsetReset::kNone) {

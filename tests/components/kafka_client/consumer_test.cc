@@ -1,5 +1,6 @@
 // The consumers of a cluster. Most tests also run on a local log, and expect the same results.
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "components/kafka_client/read_values.h"
@@ -155,6 +156,22 @@ TEST_CASE("without a reset policy, a member of a cluster's group can Seek before
   CHECK_THAT(Read(&consumer, 2), Catch::Matchers::UnorderedEquals(Values{"a2", "b2"}));
   REQUIRE(consumer.Commit().ok());
   CHECK(log.CommittedOffsets(t.group).value().at(1).offset == 3);
+}
+
+TEST_CASE("a cluster consumer can seek while the CPUs are busy") {
+  TwoPartitions orders(/*is_cluster=*/true);
+  Consumer consumer = *orders.log.NewConsumer({.assignment = {orders.a}});
+  REQUIRE(Read(&consumer, 3).size() == 3);
+  std::vector<std::jthread> busy;
+  for (unsigned i = 0; i < 4 * std::thread::hardware_concurrency(); ++i) {
+    busy.emplace_back([](const std::stop_token& token) {
+      while (!token.stop_requested()) continue;
+    });
+  }
+  for (int i = 0; i < 2000; ++i) {  // Resume seeks without a request to the cluster
+    REQUIRE(consumer.Pause({orders.a}).ok());
+    REQUIRE(consumer.Resume({orders.a}) == absl::OkStatus());
+  }
 }
 
 }  // namespace
