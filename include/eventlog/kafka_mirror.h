@@ -107,7 +107,8 @@ class KafkaMirror {
   // Returns the current status. Does not block on I/O.
   KafkaMirrorDescription Describe() const;
   // Waits until the cluster has all records that existed at the time of the call, and the groups'
-  // offsets. Same errors as Connector::CatchUp.
+  // offsets, except those in KafkaMirrorDescription::groups_left. Same errors as
+  // Connector::CatchUp.
   [[nodiscard]] absl::Status CatchUp(absl::Duration timeout);
   // Stops the mirror. First finishes a pending call to the cluster, which may take half a minute if
   // the cluster is unavailable. Same errors as Connector::Close.

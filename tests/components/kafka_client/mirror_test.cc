@@ -455,7 +455,9 @@ struct RejectedMirror {
   }
   absl::Status Copy() {
     auto mirror = KafkaMirror::Start(log, {{broker.address()}, "shop", {"*"}, {"billing"}});
-    return mirror.ok() ? mirror->CatchUp(kTimeout) : mirror.status();
+    if (!mirror.ok()) return mirror.status();
+    const absl::Status status = mirror->CatchUp(kTimeout);
+    return mirror->Describe().groups_left.empty() ? status : absl::UnknownError("a group is left");
   }
 
   std::string name;
