@@ -16,7 +16,7 @@ coverage() {
   programs=(build-coverage/tests/*_tests build-coverage/bin/eventlog)
   for program in "${programs[@]}"; do quietly "$program" --help; done
   # The docs tests compile their own code, which is not measured.
-  run_ctest build-coverage -LE docs "$@" || status=$?
+  EVENTLOG_DISCONNECT_EVERY=1 run_ctest build-coverage -LE docs "$@" || status=$?
   tests/checks/coverage/report.sh build-coverage "${programs[@]}"
   return $status
 }

@@ -1,10 +1,12 @@
-// Closes the source's connection at each message of the protocol in turn.
+// Closes the source's connection at each message of the protocol in turn. By default only a sample
+// is run; EVENTLOG_DISCONNECT_EVERY=1 runs all.
 #include <string>
 #include <vector>
 
 #include "components/mysql/fixture.h"
 #include "components/mysql/server.h"
 #include "support/catch.h"
+#include "support/environment.h"
 #include "support/failing_proxy.h"
 
 namespace eventlog::test {
@@ -24,9 +26,10 @@ TEST_CASE("the MariaDB source delivers each change once, whenever it is disconne
   };
   MysqlSourceOptions options = server.options({"shop.t"});
   options.host = server.path("proxy");
+  const auto every = static_cast<int>(FromEnvironment("EVENTLOG_DISCONNECT_EVERY", 7));
   int dropped = 0;
   for (bool has_failed = true; has_failed;) {
-    const FailingProxy proxy(options.host, server.socket(), ++dropped);
+    const FailingProxy proxy(options.host, server.socket(), dropped += every);
     server.RunSql("DELETE FROM shop.t");
     insert("1");
     Log log = *Log::Open({.memory = true});
