@@ -406,9 +406,12 @@ void ShareSessions::Finish(const std::shared_ptr<Waiting>& fetch,
     late.error_code = ErrorCode::kShareSessionNotFound;
     return fetch->exchange.Answer(std::move(late));
   }
+  // In a test broker, IdOf returns another ID for a deleted topic whose name is reused.
+  std::map<std::pair<int32_t, int32_t>, PartitionId> ids;
+  for (const auto& [id, part] : session->parts) ids[{part.locks.of().topic->id(), id.second}] = id;
   for (ShareRecords::Taken& each : taken) {
     const SharedPartition& of = each.locks.of();
-    const PartitionId id = {topics_->IdOf(*of.topic).bytes, of.number()};
+    const PartitionId id = ids.at({of.topic->id(), of.number()});
     ShareFetchResponse::Partition* const answer = fetch->AnswerOf(id);
     answer->error_code = each.error_code;
     answer->records.bytes = std::move(each.records);
