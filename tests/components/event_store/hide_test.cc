@@ -158,6 +158,8 @@ TEST_CASE("an export keeps the ID of a command whose event is removed while it r
   using event_store_internal::ArchivedCommand;
   using event_store_internal::ArchiveEntry;
   const OpenStore open;
+  const int64_t existing = GENERATE(0, 1);  // only passes that begin after 0 count their records
+  if (existing > 0) open.Add("a", "first");
   Texts commands;
   Must(event_store_internal::ExportStore(open.store, [&](const ArchiveEntry& entry) {
     if (std::holds_alternative<event_store_internal::ArchiveBegin>(entry.content)) {
@@ -166,7 +168,7 @@ TEST_CASE("an export keeps the ID of a command whose event is removed while it r
       open.Add("b", "secret", {}, "id");
       Must(open.store.Hide({{.stream = "b"}}, absl::Hours(1)));
     }
-    if (entry.position == 0) Must(open.store.FinishErasures());
+    if (entry.position == existing) Must(open.store.FinishErasures());
     if (const auto* const command = std::get_if<ArchivedCommand>(&entry.content)) {
       commands.push_back(command->id);
     }
