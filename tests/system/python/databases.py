@@ -2,7 +2,6 @@
 
 import os
 import shutil
-import sqlite3
 import subprocess
 import tempfile
 from collections.abc import Iterator
@@ -29,6 +28,8 @@ class Database:
 
     def __call__(self) -> Any:
         if self.is_sqlite:
+            import sqlite3  # the Python for musl lacks it
+
             return sqlite3.connect(self.url, timeout=60)
         import psycopg
 

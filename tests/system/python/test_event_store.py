@@ -17,7 +17,6 @@ from pathlib import Path
 from uuid import UUID, uuid4
 from zoneinfo import ZoneInfo
 
-import pydantic
 import pytest
 
 import eventlog
@@ -184,17 +183,28 @@ class Everything:
 
 
 def test_annotations_restore_the_types_that_json_lacks(store: eventlog.EventStore) -> None:
+    lines = {1: [Line(Decimal("1.10"), (Line(Decimal(2)),))]}
+    event = Everything(uuid4(), datetime.now(UTC), lines, Color.RED, b"\xff", frozenset("ab"), timedelta(seconds=1.5))
+    store.append(event)
+    assert [e.data for e in store.read()] == [event]
+
+
+def test_a_pydantic_model_is_read_as_it_was_written_or_is_not_stored(store: eventlog.EventStore) -> None:
+    pytest.importorskip("pydantic")
+    import pydantic
+
     @eventlog.event
     class Priced(pydantic.BaseModel):
         price: Decimal = pydantic.Field(alias="Price")
 
-    lines = {1: [Line(Decimal("1.10"), (Line(Decimal(2)),))]}
-    events = [
-        Everything(uuid4(), datetime.now(UTC), lines, Color.RED, b"\xff", frozenset("ab"), timedelta(seconds=1.5)),
-        Priced(Price=Decimal("0.1")),
-    ]
-    store.append(*events)
-    assert [e.data for e in store.read()] == events
+    @eventlog.event
+    class Secret(pydantic.BaseModel):
+        token: pydantic.SecretStr
+
+    store.append(priced := Priced(Price=Decimal("0.1")))
+    with pytest.raises(ValueError, match=r"Secret\.token would be read with another value"):
+        store.append(priced, Secret(token=pydantic.SecretStr("x")))
+    assert [e.data for e in store.read()] == [priced]
 
 
 @eventlog.event
@@ -210,11 +220,6 @@ class GiftLine(Line):
     note: str = ""
 
 
-@eventlog.event
-class Secret(pydantic.BaseModel):
-    token: pydantic.SecretStr
-
-
 def test_an_event_is_read_as_it_was_written_or_is_not_stored(store: eventlog.EventStore) -> None:
     repeated_hour = datetime(2026, 10, 25, 2, 30, fold=1, tzinfo=ZoneInfo("Europe/Berlin"))
     store.append(written := Generated((1, 2), repeated_hour))  # type: ignore[arg-type]
@@ -222,7 +227,6 @@ def test_an_event_is_read_as_it_was_written_or_is_not_stored(store: eventlog.Eve
     assert (read.data.sizes, read.data.id, read.data.at.timestamp()) == ([1, 2], written.id, repeated_hour.timestamp())
     valid = Everything(uuid4(), None, {}, Color.RED, b"", frozenset(), timedelta())
     for event, says in [
-        (Secret(token=pydantic.SecretStr("x")), "Secret.token would be read with another value"),
         (replace(valid, lines={1: [GiftLine(Decimal(1))]}), r"lines\[1\]\[0\] is a GiftLine"),
         (replace(valid, wait=None), "it cannot be read"),  # type: ignore[arg-type]
     ]:
