@@ -10,7 +10,8 @@ export PYTHONDONTWRITEBYTECODE=1 PIP_ROOT_USER_ACTION=ignore PIP_DISABLE_PIP_VER
 unset PYTHONPATH
 
 [ -d "$tools/pytest/cronsim" ] ||
-  python3 -m pip install -q --upgrade --target "$tools/pytest" "$(grep ^pytest requirements.txt)" pip cronsim freezegun
+  python3 -m pip install -q --upgrade --no-warn-conflicts --target "$tools/pytest" \
+    "$(grep ^pytest requirements.txt)" pip cronsim freezegun
 [ -d "$tools/checks" ] || python3 -m pip install -q --no-warn-conflicts --target "$tools/checks" abi3audit auditwheel twine
 check() { PYTHONPATH=$tools/checks python3 -m "$@"; }
 check twine check --strict "$wheels"/eventlog_db-*
