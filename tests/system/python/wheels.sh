@@ -23,10 +23,9 @@ done
 
 # try MACHINE PYTHON TESTS...
 try() {
-  local machine=$1 version=$2 folder=$tools/$1/python-$2 here=$work/$1-$2 emulator=
+  local machine=$1 folder=$tools/$1/python-$2 here=$work/$1-$2 emulator=
   local glibc=$tools/compilers/$machine-conda-linux-gnu/sysroot/lib64
   [ "$machine" = x86_64 ] || emulator=qemu-$machine-static
-  [ -d "$folder" ] || micromamba create -y -q -p "$folder" -c conda-forge "python=$version"
   # Start Python, and the processes that tests start, through the old glibc's loader.
   mkdir "$here"
   cat >"$here/python" <<EOF
@@ -45,6 +44,21 @@ print(platform.machine(), platform.python_version() + sys.abiflags, os.path.base
   "$here/python" -m pytest -q --basetemp "$here/tests" "${@:3}"
 }
 
-for version in 3.11 3.15 3.14t; do try x86_64 $version .; done
-for version in 3.12 3.13 3.14; do try x86_64 $version test_examples.py test_topics.py; done
-for version in 3.11 3.12 3.14t; do try aarch64 $version test_examples.py test_guards.py test_jobs.py; done
+# start MACHINE PYTHON TESTS...: the runs are concurrent, because they spend half of their time waiting.
+declare -A runs
+start() {
+  [ -d "$tools/$1/python-$2" ] || micromamba create -y -q -p "$tools/$1/python-$2" -c conda-forge "python=$2"
+  # A background job would ignore SIGINT, which some tests send to their subprocesses.
+  (trap - INT && try "$@") >"$work/$1-$2.log" 2>&1 &
+  runs[$1-$2]=$!
+}
+
+for version in 3.11 3.15 3.14t; do start x86_64 $version .; done
+for version in 3.12 3.13 3.14; do start x86_64 $version test_examples.py test_topics.py; done
+for version in 3.11 3.12 3.14t; do start aarch64 $version test_examples.py test_guards.py test_jobs.py; done
+status=0
+for name in "${!runs[@]}"; do
+  wait "${runs[$name]}" || status=1
+  cat "$work/$name.log"
+done
+exit $status
