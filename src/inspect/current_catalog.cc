@@ -52,7 +52,7 @@ absl::StatusOr<bool> CurrentCatalog::ReadAppended(File* file, std::string_view h
     if (!internal::ApplyCatalogChange(change, &contents_)) return false;
     if (changes_.has_value()) changes_->push_back(change);
   }
-  head_ = head;
+  head_.emplace(head);
   room_ = room;
   room_.proven = *end;
   ++version_;

@@ -83,7 +83,9 @@ template <typename T, typename From, typename Convert>
 absl::StatusOr<T> DeserializeAs(std::string_view bytes, Convert convert) {
   absl::StatusOr<From> from = Chosen<From>::Deserialize(bytes);
   if (!from.ok()) return std::move(from).status();
-  return absl::StatusOr<T>(absl::in_place, convert(*std::move(from)));
+  absl::StatusOr<T> converted;  // no in_place tag suits every supported version of Abseil
+  converted.emplace(convert(*std::move(from)));
+  return converted;
 }
 
 template <typename T>

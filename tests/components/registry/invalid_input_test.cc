@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "components/registry/requests.h"
@@ -123,7 +122,7 @@ TEST_CASE("an Avro schema with an attribute of the wrong type is invalid", "[kaf
 TEST_CASE("truncated or out-of-range bytes are not an Avro datum", "[kafka]") {
   const AvroSchema schema = *ParseAvro(kAvroOfAllKinds);
   // The array has a block with a negative count, which is followed by its size.
-  const std::string datum = absl::HexStringToBytes("010202027802026b04000102060066");
+  const std::string datum = {1, 2, 2, 2, 'x', 2, 2, 'k', 4, 0, 1, 2, 6, 0, 'f'};
   CHECK(IsAvroDatum(schema, datum));
   CHECK_FALSE(IsAvroDatum(schema, datum + "x"));
   for (std::size_t size = 0; size < datum.size(); ++size) {
