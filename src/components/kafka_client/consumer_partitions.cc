@@ -235,15 +235,9 @@ absl::Status KafkaConsumer::Assign(std::vector<TopicPartition> partitions) {
         ErrorReason::kInvalidOption,
         fmt::format("partition {}-{} is listed twice", twice->topic, twice->partition));
   }
-  EVENTLOG_ASSIGN_OR_RETURN(const auto counts, CountPartitions(*client_));
+  EVENTLOG_RETURN_IF_ERROR(CheckPartitionsExist(*client_, partitions));
   std::vector<TopicPartition> added;
   for (const TopicPartition& partition : partitions) {
-    const auto found = counts.find(partition.topic);
-    if (found == counts.end() || partition.partition < 0 || partition.partition >= found->second) {
-      return internal::MakeError(
-          found == counts.end() ? ErrorReason::kUnknownTopic : ErrorReason::kUnknownPartition,
-          fmt::format("partition {}-{} does not exist", partition.topic, partition.partition));
-    }
     if (!assigned_.contains(partition)) added.push_back(partition);
   }
   std::vector<TopicPartition> removed;

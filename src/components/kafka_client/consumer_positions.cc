@@ -8,6 +8,7 @@
 #include "fmt/format.h"
 #include "kafka_client/error_codes.h"
 #include "kafka_client/groups.h"
+#include "kafka_client/kafka_cluster.h"
 #include "kafka_client/kafka_consumer.h"
 #include "kafka_client/topics.h"
 
@@ -196,6 +197,13 @@ absl::Status KafkaConsumer::Commit(absl::Span<const TopicPartitionOffset> offset
     if (error == RD_KAFKA_RESP_ERR_REBALANCE_IN_PROGRESS && Now() < deadline) {
       rd_kafka_poll(client_->get(), kPollIntervalMs);
       continue;
+    }
+    if (error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) {
+      std::vector<TopicPartition> partitions;
+      for (const TopicPartitionOffset& each : offsets) {
+        partitions.push_back({each.topic, each.partition});
+      }
+      EVENTLOG_RETURN_IF_ERROR(CheckPartitionsExist(*client_, partitions));
     }
     return WithReason(error, client_->StatusOf(error, "committing offsets"));
   }

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/error.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "kafka_client/admin_request.h"
@@ -82,6 +83,20 @@ absl::StatusOr<std::map<std::string, int32_t>> CountPartitions(const Client& cli
     counts[metadata->topics[i].topic] = metadata->topics[i].partition_cnt;
   }
   return counts;
+}
+
+absl::Status CheckPartitionsExist(const Client& client,
+                                  absl::Span<const TopicPartition> partitions) {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto counts, CountPartitions(client));
+  for (const TopicPartition& partition : partitions) {
+    const auto found = counts.find(partition.topic);
+    if (found == counts.end() || partition.partition < 0 || partition.partition >= found->second) {
+      return internal::MakeError(
+          found == counts.end() ? ErrorReason::kUnknownTopic : ErrorReason::kUnknownPartition,
+          fmt::format("partition {}-{} does not exist", partition.topic, partition.partition));
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<Configs> CreateTopic(const Client& client, NewTopic topic, bool only_check) {

@@ -8,12 +8,17 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "eventlog/record.h"
 #include "kafka_client/client.h"
 
 namespace eventlog::inline v1::kafka_client {
 
 // Returns the partition count of each topic that the client is authorized to see.
 absl::StatusOr<std::map<std::string, int32_t>> CountPartitions(const Client& client);
+// Fails with kUnknownTopic or kUnknownPartition, for which Kafka's responses have only one code.
+absl::Status CheckPartitionsExist(const Client& client,
+                                  absl::Span<const TopicPartition> partitions);
 
 struct NewTopic {
   std::string name = {};
