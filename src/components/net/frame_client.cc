@@ -2,9 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <asio/buffer.hpp>
-#include <asio/io_context.hpp>
-#include <asio/ip/tcp.hpp>
 #include <cstring>
 #include <iterator>
 #include <map>
@@ -15,6 +12,7 @@
 #include <vector>
 
 #include "eventlog/status_macros.h"
+#include "net/asio.h"
 #include "net/socket.h"
 #include "net/stream.h"
 #include "net/tls.h"

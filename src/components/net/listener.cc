@@ -1,8 +1,6 @@
 #include "net/listener.h"
 
 #include <algorithm>
-#include <asio/io_context.hpp>
-#include <asio/ip/tcp.hpp>
 #include <cerrno>
 #include <set>
 #include <system_error>
@@ -11,6 +9,7 @@
 
 #include "eventlog/status_macros.h"
 #include "net/address.h"
+#include "net/asio.h"
 #include "net/socket.h"
 #include "net/tcp_link.h"
 #include "net/tls.h"

@@ -1,11 +1,6 @@
 #include "net/loop.h"
 
 #include <array>
-#include <asio/executor_work_guard.hpp>
-#include <asio/io_context.hpp>
-#include <asio/posix/stream_descriptor.hpp>
-#include <asio/post.hpp>
-#include <asio/steady_timer.hpp>
 #include <chrono>
 #include <deque>
 #include <future>
@@ -17,6 +12,7 @@
 #include "base/mutex.h"
 #include "base/thread.h"
 #include "base/wake_word.h"
+#include "net/asio.h"
 
 namespace eventlog::inline v1::net {
 namespace {

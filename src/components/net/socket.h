@@ -5,12 +5,11 @@
 
 #include <unistd.h>
 
-#include <asio/error.hpp>
-#include <asio/ip/tcp.hpp>
 #include <cerrno>
 #include <system_error>
 #include <utility>
 
+#include "net/asio.h"
 #include "os/posix/socket_calls.h"
 
 namespace eventlog::inline v1::net {

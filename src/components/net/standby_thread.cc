@@ -1,8 +1,7 @@
 #include "net/standby_thread.h"
 
-#include <asio/io_context.hpp>
-
 #include "absl/time/time.h"
+#include "net/asio.h"
 
 namespace eventlog::inline v1::net {
 namespace {

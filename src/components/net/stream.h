@@ -1,19 +1,14 @@
 // A TCP connection, optionally with TLS.
 #pragma once
 
-#include <asio/ip/address.hpp>
-#include <asio/ip/tcp.hpp>
-#include <asio/read.hpp>
-#include <asio/ssl/context.hpp>
-#include <asio/ssl/host_name_verification.hpp>
-#include <asio/ssl/stream.hpp>
-#include <asio/write.hpp>
 #include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
 #include <system_error>
 #include <utility>
+
+#include "net/asio.h"
 
 namespace eventlog::inline v1::net {
 

@@ -1,13 +1,12 @@
 #include "net/tcp_link.h"
 
 #include <array>
-#include <asio/buffer.hpp>
-#include <asio/post.hpp>
 #include <string>
 #include <system_error>
 #include <utility>
 #include <vector>
 
+#include "net/asio.h"
 #include "net/stream.h"
 
 namespace eventlog::inline v1::net {

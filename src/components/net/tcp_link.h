@@ -1,10 +1,9 @@
 // Link implementation for a TCP socket of this process.
 #pragma once
 
-#include <asio/ip/tcp.hpp>
-#include <asio/ssl/context.hpp>
 #include <memory>
 
+#include "net/asio.h"
 #include "net/link.h"
 
 namespace eventlog::inline v1::net {

@@ -2,11 +2,11 @@
 // authenticate by other means.
 #pragma once
 
-#include <asio/ssl/context.hpp>
 #include <memory>
 
 #include "absl/status/statusor.h"
 #include "eventlog/tls_options.h"
+#include "net/asio.h"
 
 namespace eventlog::inline v1::net {
 

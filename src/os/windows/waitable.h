@@ -16,10 +16,10 @@ class Waitable {
 
   // Registers the object until the returned descriptor is destroyed, which then calls Close.
   static OwnedDescriptor Register(int fd, std::shared_ptr<Waitable> object);
-  // Returns null if no object of this type has that descriptor.
+  // Returns the object with that descriptor, which must be a T, or null if there is none.
   template <typename T>
   static std::shared_ptr<T> Find(int fd) {
-    return std::dynamic_pointer_cast<T>(FindAny(fd));
+    return std::static_pointer_cast<T>(FindAny(fd));
   }
   // Wakes the threads that wait for the descriptor. Call it when the object may have become ready,
   // without holding a lock that IsReady acquires.

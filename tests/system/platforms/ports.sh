@@ -144,7 +144,7 @@ test_layers() {
     for folder in $folders; do printf '#include "%s"\n' "$PWD/src/os/$folder"/*.cc; done >"$ports/layer.cc"
     "$ports/zig/ziglang/zig" c++ -target "$target" -std=c++20 -g0 -Wall -Wextra -Wconversion -Werror \
       -Wthread-safety -Wno-missing-field-initializers -Wno-nullability-completeness \
-      -DFMT_HEADER_ONLY -Iinclude -Isrc -isystem "$libraries/abseil" \
+      -fno-exceptions -fno-rtti -DFMT_HEADER_ONLY -Iinclude -Isrc -isystem "$libraries/abseil" \
       -isystem "$libraries/usr/include" -c "$ports/layer.cc" -o "$ports/layer.o"
   done <<EOF
 x86_64-linux-musl posix linux

@@ -1,12 +1,10 @@
 #include "connect/mqtt/connection.h"
 
-#include <asio/buffer.hpp>
-#include <asio/ip/tcp.hpp>
-#include <asio/post.hpp>
 #include <utility>
 
 #include "base/error.h"
 #include "eventlog/clock.h"
+#include "net/asio.h"
 #include "net/socket.h"
 
 namespace eventlog::inline v1::mqtt {

@@ -2,8 +2,6 @@
 #pragma once
 
 #include <array>
-#include <asio/io_context.hpp>
-#include <asio/ssl/context.hpp>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "net/address.h"
+#include "net/asio.h"
 #include "net/stream.h"
 
 namespace eventlog::inline v1::mqtt {

@@ -50,7 +50,7 @@ endif()
 add_executable(app ${HOST_PROGRAM})  # one of macros.cc own_asio.cc own_files.cc
 target_include_directories(app PRIVATE ${EVENTLOG_SOURCE}/tests)
 if(HOST_PROGRAM STREQUAL "own_asio.cc")
-  target_compile_options(app PRIVATE -fexceptions -UASIO_SEPARATE_COMPILATION)
+  target_compile_options(app PRIVATE -fexceptions -DASIO_NO_TYPEID -UASIO_SEPARATE_COMPILATION)
 endif()
 list(TRANSFORM HOST_LINKS PREPEND eventlog::)
 target_link_libraries(app PRIVATE eventlog::eventlog ${HOST_LINKS})
