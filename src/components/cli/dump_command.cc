@@ -54,9 +54,9 @@ class Dump {
 
  private:
   template <typename... Arguments>
-  absl::Status Print(fmt::format_string<Arguments...> format, const Arguments&... arguments) const {
-    return output_->Append(
-        fmt::vformat(fmt::string_view(format), fmt::make_format_args(arguments...)));
+  absl::Status Print(fmt::format_string<const Arguments&...> format,
+                     const Arguments&... arguments) const {
+    return output_->Append(fmt::format(format, arguments...));
   }
   absl::Status PrintNote(const internal::JournalFrame& frame) const;
   absl::Status PrintFrame(const internal::JournalFrame& frame) const;

@@ -99,7 +99,8 @@ class OffsetSink final : public SinkTask {
       : facts_(*facts), target_(facts->targets[stores_offsets]), stores_offsets_(stores_offsets) {}
 
   absl::StatusOr<Offsets> Open() override {
-    return stores_offsets_ ? Offsets({{"sunk", 0, target_.next_offset}}) : std::nullopt;
+    if (!stores_offsets_) return Offsets();
+    return Offsets({{"sunk", 0, target_.next_offset}});
   }
   absl::Status Put(absl::Span<const Record> records,
                    absl::Span<const TopicPartitionOffset> /*next*/) override {
