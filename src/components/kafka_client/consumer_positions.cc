@@ -8,7 +8,6 @@
 #include "fmt/format.h"
 #include "kafka_client/error_codes.h"
 #include "kafka_client/groups.h"
-#include "kafka_client/kafka_cluster.h"
 #include "kafka_client/kafka_consumer.h"
 #include "kafka_client/topics.h"
 
@@ -199,11 +198,7 @@ absl::Status KafkaConsumer::Commit(absl::Span<const TopicPartitionOffset> offset
       continue;
     }
     if (error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) {
-      std::vector<TopicPartition> partitions;
-      for (const TopicPartitionOffset& each : offsets) {
-        partitions.push_back({each.topic, each.partition});
-      }
-      EVENTLOG_RETURN_IF_ERROR(CheckPartitionsExist(*client_, partitions));
+      EVENTLOG_RETURN_IF_ERROR(CheckCommittedPartitionsExist(*client_, offsets));
     }
     return WithReason(error, client_->StatusOf(error, "committing offsets"));
   }

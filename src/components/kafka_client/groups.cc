@@ -192,6 +192,13 @@ absl::Status CheckRemoteCommit(const TopicPartitionOffset& offset) {
                              "the partition of a committed offset must not be negative");
 }
 
+absl::Status CheckCommittedPartitionsExist(const Client& client,
+                                           absl::Span<const TopicPartitionOffset> offsets) {
+  std::vector<TopicPartition> partitions;
+  for (const auto& offset : offsets) partitions.push_back({offset.topic, offset.partition});
+  return CheckPartitionsExist(client, partitions);
+}
+
 absl::Status AlterRemoteOffsets(const Client& client, const std::string& group,
                                 absl::Span<const TopicPartitionOffset> offsets) {
   if (offsets.empty()) return absl::OkStatus();
@@ -213,6 +220,9 @@ absl::Status AlterRemoteOffsets(const Client& client, const std::string& group,
   EVENTLOG_RETURN_IF_ERROR(GroupError(ResultOf(client, results[0], call), results[0], group));
   const auto* const altered = rd_kafka_group_result_partitions(results[0]);
   for (int i = 0; i < altered->cnt; ++i) {
+    if (altered->elems[i].err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) {
+      EVENTLOG_RETURN_IF_ERROR(CheckCommittedPartitionsExist(client, offsets));
+    }
     EVENTLOG_RETURN_IF_ERROR(client.StatusOf(altered->elems[i].err, call));
   }
   return absl::OkStatus();

@@ -28,5 +28,8 @@ absl::Status DeleteRemoteGroup(const Client& client, const std::string& group);
 
 // Rejects a negative offset or partition, as a local log does.
 absl::Status CheckRemoteCommit(const TopicPartitionOffset& offset);
+// Calls CheckPartitionsExist for the partitions of these offsets.
+absl::Status CheckCommittedPartitionsExist(const Client& client,
+                                           absl::Span<const TopicPartitionOffset> offsets);
 
 }  // namespace eventlog::inline v1::kafka_client

@@ -148,6 +148,7 @@ TEST_CASE("a cluster log rejects invalid arguments as a local log does") {
       CLUSTER_CALL(with.consumer.Commit({{"t", 1, 0}})),
       CLUSTER_CALL(with.consumer.Commit({{"missing", 0, 0}})),
       CLUSTER_CALL(with.log.AlterOffsets("h", {{"t", 1, 0}})),
+      CLUSTER_CALL(with.log.AlterOffsets("h", {{"missing", 0, 0}})),
       CLUSTER_CALL(with.consumer.Seek({"t", 1}, OffsetSpec::Latest())),
       CLUSTER_CALL(with.consumer.Seek({{"t", 1, 0}})),
       CLUSTER_CALL(with.consumer.Seek({{"t", 0, 100}})),
