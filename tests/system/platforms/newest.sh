@@ -19,5 +19,5 @@ cmake=(env PATH="$environment/bin:/usr/bin:/bin" LD_LIBRARY_PATH= cmake)
   >build-newest/configure.log
 "${cmake[@]}" --build build-newest/build --parallel "${JOBS:-$(nproc)}"
 # Skip the tests that depend on Debian's own programs.
-env LD_LIBRARY_PATH="$environment/lib" ctest --test-dir build-newest/build --output-on-failure -j2 \
+env LD_LIBRARY_PATH="$environment/lib" ctest --test-dir build-newest/build --output-on-failure -j6 \
   --no-tests=error -LE 'package|docs|clients'
