@@ -64,9 +64,11 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     -DNM=${CMAKE_NM} -DSTRIP=${CMAKE_STRIP})
 endif()
 
-# Tests the Linux artifacts of `./dev release`. Needs Debian, which has all static libraries.
+# Tests the Linux artifacts of `./dev release`. Needs Debian's own dependencies, which all have
+# static libraries.
 find_program(EVENTLOG_DPKG_DEB dpkg-deb)
-if(EVENTLOG_DPKG_DEB AND TARGET eventlog_static AND NOT CMAKE_CROSSCOMPILING)
+if(EVENTLOG_DPKG_DEB AND absl_DIR MATCHES "^/(usr/)?lib/" AND TARGET eventlog_static
+   AND NOT CMAKE_CROSSCOMPILING)
   set_target_properties(eventlog_static eventlog_full PROPERTIES EXCLUDE_FROM_ALL OFF)
   add_test(NAME "package: the static program, its archive and its Debian package are complete"
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/release.sh ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
