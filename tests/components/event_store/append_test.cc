@@ -150,7 +150,11 @@ TEST_CASE("continuous appends or erasures in the owner do not starve a slow comm
   const std::jthread rival([&](const std::stop_token& stop) {
     while (!stop.stop_requested()) {
       const auto store = EventStore::Open(log, "events");  // as a short-lived process does
-      if (erases ? store->Erase({.tag = "t"}).ok() : store->Append({{"a", "T"}}).ok()) ++changes;
+      if (erases) {
+        changes += store->Erase({.tag = "t"}).ok();
+      } else {
+        changes += store->Append({{"a", "T"}}).ok();
+      }
     }
   });
   while (changes == 0) absl::SleepFor(absl::Milliseconds(1));

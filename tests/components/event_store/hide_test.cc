@@ -126,8 +126,9 @@ TEST_CASE("reads in every process finish, and see one state, while events are hi
   const std::jthread rival([&](const std::stop_token& stop) {
     for (int holder = 1; !stop.stop_requested() && !has_failed; ++holder) {
       const std::string name = std::to_string(holder);
-      has_failed = !owner.store.Append({{"seat", "T", name, {name}}}).ok() ||
-                   !owner.store.Hide({{.tag = std::to_string(holder - 1)}}, absl::Hours(1)).ok() ||
+      const auto added = owner.store.Append({{"seat", "T", name, {name}}});
+      const auto hidden = owner.store.Hide({{.tag = std::to_string(holder - 1)}}, absl::Hours(1));
+      has_failed = !added.ok() || !hidden.ok() ||
                    (removes && holder % 16 == 0 && !owner.store.FinishErasures().ok());
     }
   });
