@@ -12,12 +12,13 @@ if [ ! -d "$environment/conda-meta" ]; then
     catch2 cli11 fmt libabseil libcurl libpq librdkafka lz4-c mariadb-connector-c nlohmann_json \
     openssl re2 snappy sqlite tomlplusplus xxhash zlib zstd asio
 fi
-# Keep Debian's own libraries out of the search path.
+# Keep Debian's own libraries out of the search path. Its clang cannot compile the newest Abseil.
 cmake=(env PATH="$environment/bin:/usr/bin:/bin" LD_LIBRARY_PATH= cmake)
 "${cmake[@]}" --preset release -B build-newest/build -DCMAKE_PREFIX_PATH="$environment" \
   -DCMAKE_CXX_COMPILER=x86_64-conda-linux-gnu-g++ -DCMAKE_FIND_USE_CMAKE_SYSTEM_PATH=OFF \
+  -DEVENTLOG_GCC="$environment/bin/x86_64-conda-linux-gnu-g++" -DEVENTLOG_CLANG=OFF \
   >build-newest/configure.log
 "${cmake[@]}" --build build-newest/build --parallel "${JOBS:-$(nproc)}"
 # Skip the tests that depend on Debian's own programs.
-env LD_LIBRARY_PATH="$environment/lib" ctest --test-dir build-newest/build --output-on-failure -j6 \
-  --no-tests=error -LE 'package|docs|clients'
+ctest --test-dir build-newest/build --output-on-failure -j6 --no-tests=error \
+  -LE 'package|docs|clients'
