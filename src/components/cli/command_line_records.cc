@@ -88,7 +88,10 @@ void AddConsume(CLI::App* app, Action* action) {
                   "End position, exclusive; same syntax as --from (default: end)")
       ->check(NotEmpty())
       ->type_name("WHERE");
-  sub->add_option("--key", command.key, "Print only records with this key")->type_name("K");
+  // If it is bound to an optional, newer versions of CLI11 treat an empty key as no key.
+  const auto set_key = [](const std::string& key) { command.key = key; };
+  sub->add_option_function<std::string>("--key", set_key, "Print only records with this key")
+      ->type_name("K");
   sub->add_option("--header", command.headers,
                   "Print only records with this header, given as NAME or NAME=VALUE (repeatable)")
       ->allow_extra_args(false)

@@ -51,6 +51,14 @@ std::vector<std::string> ArgumentsOf(int argc, char** argv) {
   return arguments;
 }
 
+// Newer versions of CLI11 reflow the help by default, which would split the example commands.
+void KeepLineBreaks([[maybe_unused]] auto* formatter) {
+  if constexpr (requires { formatter->enable_footer_formatting(false); }) {
+    formatter->enable_description_formatting(false);
+    formatter->enable_footer_formatting(false);
+  }
+}
+
 int Main(int argc, char** argv) {
   signal(SIGPIPE, SIG_IGN);
   CLI::App app(
@@ -58,6 +66,7 @@ int Main(int argc, char** argv) {
       "Read-only commands work while another process has the log open. Commands that modify\n"
       "the log open it in shared mode, except serve and recover, which need exclusive access.");
   app.name("eventlog");
+  KeepLineBreaks(app.get_formatter().get());
   app.set_version_flag("--version", "eventlog " EVENTLOG_VERSION);
   app.footer(
       "Exit codes: 0 success, 1 failure or corruption, 2 usage error, 3 a fenced backup.\n"

@@ -119,9 +119,11 @@ TEST_CASE("the help lists every topic config", "[cli]") {
 }
 
 TEST_CASE("the help and the error of an enum option list all its values", "[cli]") {
-  CHECK(Has(RunTool({"consume", "--help"}).out,
-            "--isolation-level read_uncommitted|read_committed\n"));
-  CHECK(Has(RunTool({"recover", "--help"}).out, "--mode refuse|truncate|skip REQUIRED\n"));
+  const auto help = [](const char* command) {  // some versions of CLI11 add a trailing space
+    return absl::StrReplaceAll(RunTool({command, "--help"}).out, {{" \n", "\n"}});
+  };
+  CHECK(Has(help("consume"), "--isolation-level read_uncommitted|read_committed\n"));
+  CHECK(Has(help("recover"), "--mode refuse|truncate|skip REQUIRED\n"));
   const ToolResult wrong = RunTool({"recover", "log", "--mode", "pray"});
   CHECK(wrong.exit_code == 2);
   CHECK(Has(wrong.err, "pray is invalid: expected one of refuse|truncate|skip"));
