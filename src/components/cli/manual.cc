@@ -4,6 +4,7 @@
 #include <functional>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "cli/result.h"
@@ -56,13 +57,12 @@ std::string RoffOption(const CLI::Option& option) {
 }
 
 std::string RoffCommand(const CLI::App& command, const std::string& name) {
-  CLI::Formatter formatter;
-  formatter.label("Usage", "");
-  // The usage text has the form ": eventlog ...\n". Its first two characters and the newline are
-  // removed below.
-  const std::string usage = formatter.make_usage(&command, name);
-  std::string text = absl::StrCat(".SS\n", Roff(usage.substr(2, usage.size() - 3)), "\n",
-                                  Roff(command.get_description()), ".\n");
+  // The label and the line breaks around the usage depend on the version of CLI11.
+  std::string usage = CLI::Formatter().make_usage(&command, name);
+  usage.erase(0, usage.find(name));
+  absl::StripTrailingAsciiWhitespace(&usage);
+  std::string text =
+      absl::StrCat(".SS\n", Roff(usage), "\n", Roff(command.get_description()), ".\n");
   for (const CLI::Option* option : OptionsOf(command)) text += RoffOption(*option);
   return text + RoffLines(command.get_footer());
 }
