@@ -42,7 +42,11 @@ struct CurlResponse {
   absl::Status ToStatus(const std::string& url, CURLcode code) const {
     const std::string why =
         url + ": " + PrintableLine(error[0] == 0 ? curl_easy_strerror(code) : error.data());
-    const bool is_own_file = code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CACERT_BADFILE;
+    // Newer versions of libcurl have no specific code for an unusable key.
+    const bool is_own_key =
+        code == CURLE_BAD_FUNCTION_ARGUMENT && why.find("private key") != std::string::npos;
+    const bool is_own_file =
+        is_own_key || code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CACERT_BADFILE;
     return is_own_file ? absl::UnauthenticatedError(why) : absl::UnavailableError(why);
   }
 };
