@@ -54,9 +54,10 @@ std::string SqliteOutboxSchema();
 //
 // It syncs the database before it writes to the log, even if the application does not
 // (synchronous=NORMAL), so the log never has an event whose transaction was lost to power loss. By
-// default it never writes to the database, so it causes no SQLITE_BUSY in your code. Thread-safe;
-// movable while no method runs. Close your last connection after the outbox, because the outbox
-// cannot do what SQLite does on the last close: move the -wal file into the database.
+// default it never writes to the database, so it causes no SQLITE_BUSY in your code, except while
+// it opens a database that no other connection has open. Thread-safe; movable while no method runs.
+// Close your last connection after the outbox, because the outbox cannot do what SQLite does on the
+// last close: move the -wal file into the database.
 class SqliteOutbox {
  public:
   // Opens the outbox. Creates the table if it is missing, which is its only write, and waits up to

@@ -240,11 +240,12 @@ TEST_CASE("the SQLite outbox continues after a backup is copied over its databas
   if (other == 0) {
     char word = 0;
     sqlite3* database = nullptr;
-    const bool added =
-        read(told[0], &word, 1) == 1 && sqlite3_open(path.c_str(), &database) == SQLITE_OK &&
-        sqlite3_exec(database, "INSERT INTO eventlog_outbox(topic, value) VALUES('t', 'b')",
-                     nullptr, nullptr, nullptr) == SQLITE_OK;
-    _exit(added ? 0 : 1);
+    close(told[1]);
+    if (read(told[0], &word, 1) != 1) _exit(SQLITE_ABORT);
+    if (sqlite3_open(path.c_str(), &database) != SQLITE_OK) _exit(SQLITE_CANTOPEN);
+    sqlite3_busy_timeout(database, 30'000);  // the relay may be rebuilding the -shm file
+    _exit(sqlite3_exec(database, "INSERT INTO eventlog_outbox(topic, value) VALUES('t', 'b')",
+                       nullptr, nullptr, nullptr));
   }
   Log log = *Log::Open({.memory = true});
   SqliteOutbox outbox;
@@ -257,13 +258,18 @@ TEST_CASE("the SQLite outbox continues after a backup is copied over its databas
   }
   std::filesystem::copy_file(path, directory / "backup.db");
   std::filesystem::remove(path + "-wal");
+  SECTION("at once") {}
+  SECTION("after the relay has reopened the database with the old -shm file") {
+    REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
+  }
   std::filesystem::remove(path + "-shm");
   std::filesystem::copy_file(directory / "backup.db", path,
                              std::filesystem::copy_options::overwrite_existing);
   REQUIRE(write(told[1], "!", 1) == 1);
   int ended = 0;
   REQUIRE(waitpid(other, &ended, 0) == other);
-  REQUIRE(ended == 0);
+  REQUIRE(WIFEXITED(ended));
+  REQUIRE(WEXITSTATUS(ended) == SQLITE_OK);
   REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
   CHECK(ReadTopic(&log, "t") == Strings{"a", "b"});
 }

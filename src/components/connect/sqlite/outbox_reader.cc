@@ -107,7 +107,9 @@ absl::StatusOr<OutboxReader> OutboxReader::Open(const SqliteOutboxOptions& optio
   EVENTLOG_ASSIGN_OR_RETURN(reader.database_,
                             OpenDatabase(path, SQLITE_OPEN_READONLY, kWaitForWriters));
   sqlite3* const database = reader.database_.get();
-  reader.path_ = sqlite3_db_filename(database, "main");
+  reader.path_ = sqlite3_db_filename(database, "main");  // with symbolic links resolved
+  // The first statement opens the -wal and -shm files.
+  for (const char* suffix : {"", "-wal", "-shm"}) reader.Watch(reader.path_ + suffix);
   {
     EVENTLOG_ASSIGN_OR_RETURN(Statement mode, Statement::Prepare(database, "PRAGMA journal_mode"));
     EVENTLOG_RETURN_IF_ERROR(mode.Step().status());
@@ -123,8 +125,6 @@ absl::StatusOr<OutboxReader> OutboxReader::Open(const SqliteOutboxOptions& optio
   }
   EVENTLOG_ASSIGN_OR_RETURN(reader.position_query_, Statement::Prepare(database, kPositionQuery));
   EVENTLOG_ASSIGN_OR_RETURN(reader.rows_, Statement::Prepare(database, kRows));
-  reader.Watch(reader.path_);  // with symbolic links resolved
-  reader.Watch(reader.wal_path());
   // The application may have just created the -wal file without syncing its directory.
   const std::string directory = reader.path_.substr(0, reader.path_.rfind('/') + 1);
   EVENTLOG_RETURN_IF_ERROR(FileSystem::Posix()->SyncDirectory(directory));
@@ -136,8 +136,7 @@ void OutboxReader::Watch(std::string path) {
   names_.push_back({std::move(path), file});
 }
 
-// SQLite itself never deletes or renames the database or its -wal file while the database is open,
-// so any change of identity was made externally.
+// SQLite itself never deletes or renames these files while the database is open.
 bool OutboxReader::IsReplaced() const {
   return std::any_of(names_.begin(), names_.end(),
                      [](const Name& name) { return internal::IdentityOf(name.path) != name.file; });

@@ -37,7 +37,8 @@ class OutboxReader {
   // Returns how many rows have been deleted from the start of the table.
   absl::StatusOr<int64_t> CountDeletedRows();
   // Whether the database files that this reader has open were deleted or replaced. Applications
-  // then write to files that the reader does not see.
+  // then write to files that the reader does not see. Also true if Open created one of the files,
+  // because that cannot be distinguished from a replacement.
   bool IsReplaced() const;
   // Checks that the database contains the row at `position`. Fails with FailedPrecondition if the
   // database is older than the position, or if the row was deleted and `may_be_deleted` is false.

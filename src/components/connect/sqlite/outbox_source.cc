@@ -42,6 +42,11 @@ void OutboxSource::Stop() {
 absl::Status OutboxSource::OpenReader() {
   if (!reader_.has_value()) {
     EVENTLOG_ASSIGN_OR_RETURN(reader_, OutboxReader::Open(options_));
+    // Reopen now if Open created the files. In Poll, the application could get SQLITE_BUSY from it.
+    if (reader_->IsReplaced()) {
+      reader_.reset();
+      EVENTLOG_ASSIGN_OR_RETURN(reader_, OutboxReader::Open(options_));
+    }
     commits_.Watch(reader_->wal_path());
   }
   return reader_->Check(position_);
