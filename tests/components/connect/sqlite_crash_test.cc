@@ -3,6 +3,7 @@
 #include <sqlite3.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <filesystem>
 #include <map>
 #include <random>
@@ -45,7 +46,8 @@ std::vector<std::string> Column(sqlite3* database, const std::string& sql) {
 
 // Each transaction increments a counter, records the value, and appends it to the outbox. Some are
 // rolled back.
-void Count(const std::string& path, SqliteOutbox* outbox, unsigned seed) {
+void Count(const std::string& path, SqliteOutbox* outbox, unsigned seed,
+           std::atomic<int>* commits) {
   sqlite3* const database = OpenDatabase(path);
   std::minstd_rand random(seed);
   for (;;) {
@@ -54,7 +56,8 @@ void Count(const std::string& path, SqliteOutbox* outbox, unsigned seed) {
        "INSERT INTO counted SELECT n FROM counter");
     const std::string value = std::to_string(sqlite3_last_insert_rowid(database));
     if (!outbox->Append(database, "counted", {.value = value}).ok()) _exit(1);
-    Do(database, random() % 8 == 0 ? "ROLLBACK" : "COMMIT");
+    const bool is_kept = random() % 8 != 0;
+    if (Do(database, is_kept ? "COMMIT" : "ROLLBACK") && is_kept) ++*commits;
   }
 }
 
@@ -75,7 +78,12 @@ TEST_CASE("each committed SQLite outbox event reaches the log exactly once despi
       if (!log.ok()) return 2;
       auto outbox = SqliteOutbox::Open(*log, {.database = path});
       if (!outbox.ok()) return 3;
-      for (unsigned i = 0; i < 3; ++i) std::thread(Count, path, &*outbox, seed + i).detach();
+      std::atomic<int> commits = 0;
+      for (unsigned i = 0; i < 3; ++i) {
+        std::thread(Count, path, &*outbox, seed + i, &commits).detach();
+      }
+      // The early rounds may be killed before their first commit.
+      while (commits < round / 2) std::this_thread::sleep_for(std::chrono::milliseconds(1));
       std::this_thread::sleep_for(life);
       return kill(getpid(), SIGKILL);
     });
