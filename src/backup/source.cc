@@ -5,6 +5,7 @@
 #include "backup/replica_state.h"
 #include "base/error.h"
 #include "format/file_names.h"
+#include "inspect/stored_file.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -15,7 +16,8 @@ absl::Status CheckHasLog(FileSystem* file_system, const std::string& directory) 
   const auto has = [file_system](const std::string& path) {
     return !absl::IsNotFound(file_system->OpenFile(path, FileSystem::Open::kReadOnly).status());
   };
-  if (has(CatalogPath(directory)) || has(CheckpointPath(directory))) return absl::OkStatus();
+  const bool has_metadata = has(CatalogPath(directory)) || has(CheckpointPath(directory));
+  if (has_metadata && inspect::IsLogCreated(file_system, directory)) return absl::OkStatus();
   const bool is_store =
       directory.starts_with("s3://") || file_system->List(directory + "/points").ok();
   return MakeError(ErrorReason::kDirectoryNotFound,

@@ -35,6 +35,17 @@ absl::StatusOr<internal::Checkpoint> ReadCheckpoint(FileSystem* file_system,
   return ReadAndDecode(file_system, path, internal::DecodeCheckpoint);
 }
 
+bool IsLogCreated(FileSystem* file_system, const std::string& log_directory) {
+  // The creation ends by writing the checkpoint, and no topic exists before that.
+  const auto checkpoint =
+      file_system->OpenFile(internal::CheckpointPath(log_directory), FileSystem::Open::kReadOnly);
+  if (!absl::IsNotFound(checkpoint.status())) return true;
+  const auto catalog = ReadCatalog(file_system, internal::CatalogPath(log_directory));
+  if (!absl::IsNotFound(catalog.status())) return !catalog.ok() || catalog->next_topic_id > 1;
+  const auto segments = file_system->List(internal::SegmentsDirectory(log_directory));
+  return segments.ok() ? !segments->empty() : !absl::IsNotFound(segments.status());
+}
+
 absl::Status CheckSameLog(const std::string& log_directory, const internal::CatalogFile& catalog,
                           const internal::Checkpoint& checkpoint) {
   if (catalog.log_id == checkpoint.log_id) return absl::OkStatus();

@@ -37,6 +37,10 @@ absl::StatusOr<internal::CatalogFile> ReadCatalog(FileSystem* file_system, const
 absl::StatusOr<internal::Checkpoint> ReadCheckpoint(FileSystem* file_system,
                                                     const std::string& path);
 
+// Whether a log was created in the directory, even if it has lost files since. False while the
+// creation is running or after it was interrupted, because a writer would then start it again.
+bool IsLogCreated(FileSystem* file_system, const std::string& log_directory);
+
 // Returns DataLoss (kCorruptData) if the catalog and the checkpoint have different log IDs.
 absl::Status CheckSameLog(const std::string& log_directory, const internal::CatalogFile& catalog,
                           const internal::Checkpoint& checkpoint);

@@ -90,14 +90,7 @@ absl::Status Verifier::FindLog() {
     return internal::MakeError(ErrorReason::kDirectoryNotFound, directory_ + ": no such directory");
   }
   EVENTLOG_RETURN_IF_ERROR(names);
-  const auto has = [&](const std::string& path) {
-    return std::find(names->begin(), names->end(), path.substr(path.rfind('/') + 1)) !=
-           names->end();
-  };
-  if (has(internal::CatalogPath(directory_)) || has(internal::CheckpointPath(directory_)) ||
-      has(internal::SegmentsDirectory(directory_))) {
-    return absl::OkStatus();
-  }
+  if (IsLogCreated(file_system_, directory_)) return absl::OkStatus();
   return internal::MakeError(ErrorReason::kDirectoryNotFound,
                              directory_ + ": the directory contains no log");
 }

@@ -4,6 +4,7 @@
 
 #include "backup/backup.h"
 #include "eventlog/testing/fault_file_system.h"
+#include "inspect/verifier.h"
 #include "support/catch.h"
 #include "support/lab/scenarios.h"
 #include "support/lab/simulated_disk.h"
@@ -56,6 +57,29 @@ TEST_CASE("a backup taken after a crash at any file system call has all acknowle
     calls.Heal();
   }
   CHECK(backups > 100);
+}
+
+TEST_CASE("a log whose creation is incomplete is reported as missing, not as corrupt", "[backup]") {
+  SimulatedDisk disk;
+  FaultFileSystem calls(&disk);
+  int missing = 0;
+  calls.Intercept([&](const FaultFileSystem::Call& call) {
+    INFO("before " << call.name << " of " << call.path);
+    const auto left = disk.AfterKill();
+    const auto read = Log::Open(
+        {.directory = "log", .open_mode = OpenMode::kReadOnly, .file_system = left.get()});
+    const auto report = inspect::VerifyUnused(left.get(), "log");
+    const absl::Status copied =
+        BackUp({.file_system = left.get(), .log_directory = "log", .directory = "copy"});
+    const auto expected = read.ok() ? absl::StatusCode::kOk : absl::StatusCode::kNotFound;
+    CHECK(read.status().code() == expected);
+    CHECK(report.status().code() == expected);
+    CHECK(copied.code() == expected);
+    missing += read.ok() ? 0 : 1;
+    return absl::OkStatus();
+  });
+  REQUIRE(Log::Open({.directory = "log", .background_thread = false, .file_system = &calls}).ok());
+  CHECK(missing > 10);
 }
 
 }  // namespace

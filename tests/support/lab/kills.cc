@@ -77,6 +77,7 @@ class KillLoop {
   SharedFacts facts_;
   std::vector<Copy> copies_;  // backups taken while the last child ran
   int64_t kills_ = 0;
+  bool is_created_ = false;                         // an Open is known to have succeeded
   absl::Duration opening_ = absl::Milliseconds(1);  // duration of the last Open
 };
 
@@ -129,8 +130,9 @@ std::string KillLoop::BackUpAndKill(pid_t child, absl::Duration life) {
                                                   .on_copied = kill_in_time});
     copy.tried = facts_.count();
     if (copied.ok()) copies_.push_back(std::move(copy));
-    // A backup may fail before the first process has created the log, or if the log keeps changing.
-    const bool may_fail = (kills_ == 0 && copy.known == 0) || absl::IsUnavailable(copied);
+    // A backup may fail before a process has created the log, or if the log keeps changing.
+    is_created_ |= copy.known > 0;
+    const bool may_fail = (!is_created_ && absl::IsNotFound(copied)) || absl::IsUnavailable(copied);
     if (!copied.ok() && !may_fail) return "the backup failed: " + copied.ToString();
   }
   return "";
@@ -223,6 +225,7 @@ std::string KillLoop::RecoverAndVerify() {
   const absl::Status opened = Open(&application, &files, /*background_thread=*/false);
   opening_ = Clock::System()->Monotonic() - start;
   if (!opened.ok()) return "recovery failed: " + opened.ToString();
+  is_created_ = true;
   std::string wrong = oracle_.Verify(application.log(), Crash::kKill, clock_.Monotonic());
   if (Below(2) == 0) {  // simulate a kill right after the recovery
     files.Intercept(
