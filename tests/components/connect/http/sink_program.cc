@@ -13,6 +13,15 @@ namespace {
 constexpr int kEvents = 300;
 constexpr int kPadding = 2'000;  // random letters, which make the S3 objects grow
 
+// Times out only if the sink makes no progress, because killed runs leave a backlog of any size.
+absl::Status AwaitSink(eventlog::Connector& connector) {
+  for (;;) {
+    const int64_t before = connector.Describe().records;
+    absl::Status status = connector.CatchUp(absl::Seconds(10));
+    if (!absl::IsDeadlineExceeded(status) || connector.Describe().records == before) return status;
+  }
+}
+
 absl::Status Run(const std::string& kind, const std::string& url, const std::string& directory) {
   EVENTLOG_ASSIGN_OR_RETURN(auto log, eventlog::Log::Open({.directory = directory}));
   EVENTLOG_ASSIGN_OR_RETURN(const auto topic, log.OpenTopic("clicks", {.partitions = 2}));
@@ -42,9 +51,9 @@ absl::Status Run(const std::string& kind, const std::string& url, const std::str
     EVENTLOG_RETURN_IF_ERROR(topic.Append({.value = R"({"n": 1, "padding": ")" + padding + "\"}",
                                            .timestamp = time,
                                            .partition = i % 2}));
-    if (i % 100 == 99) EVENTLOG_RETURN_IF_ERROR(connector.CatchUp(absl::Seconds(10)));
+    if (i % 100 == 99) EVENTLOG_RETURN_IF_ERROR(AwaitSink(connector));
   }
-  return connector.CatchUp(absl::Seconds(10));
+  return AwaitSink(connector);
 }
 
 }  // namespace
