@@ -48,7 +48,7 @@ class CutFinder {
                                                   PartitionCut partition) const;
   absl::Status Scan(LogMetadataFiles metadata, Selection is_selected);
   absl::Status ScanAll(LogMetadataFiles metadata);
-  absl::Status ReadJournalAndMetadata();
+  absl::Status ReadJournalAndMetadata(LiveJournal* journal);
   bool IsScanOutdated(const LogMetadataFiles& before_scan) const;
   absl::StatusOr<PartitionCut*> FindPartition(const PartitionKey& key);
   absl::Status AddJournal();
@@ -142,15 +142,12 @@ absl::Status CutFinder::Scan(LogMetadataFiles metadata, Selection is_selected) {
 
 // Step 2 of cut.h. The catalog is read last, so that it lists every topic that occurs in the
 // journal.
-absl::Status CutFinder::ReadJournalAndMetadata() {
+absl::Status CutFinder::ReadJournalAndMetadata(LiveJournal* journal) {
   const std::string& directory = source_.log_directory;
   EVENTLOG_ASSIGN_OR_RETURN(const LogMetadataFiles earlier,
                             ReadMetadataFiles(file_system_, directory));
   const Checkpoint& before = earlier.checkpoint;
-  auto journal = source_.cache != nullptr
-                     ? source_.cache->ReadJournal(before)
-                     : ReadJournal(file_system_, directory, before, RecoveryMode::kRefuse,
-                                   /*in_use=*/true);
+  auto tail = journal->ReadAfter(before);
   EVENTLOG_ASSIGN_OR_RETURN(cut_.metadata, ReadMetadataFiles(file_system_, directory));
   // If the checkpoint was replaced, the writer may have reused journal files during the read.
   if (cut_.metadata.checkpoint != before) return ChangedDuringCut();
@@ -158,7 +155,7 @@ absl::Status CutFinder::ReadJournalAndMetadata() {
   if (CountDeletedTopics(cut_.metadata.catalog) != CountDeletedTopics(earlier.catalog)) {
     return ChangedDuringCut();
   }
-  EVENTLOG_ASSIGN_OR_RETURN(cut_.journal, std::move(journal));
+  EVENTLOG_ASSIGN_OR_RETURN(cut_.journal, std::move(tail));
   return absl::OkStatus();
 }
 
@@ -257,6 +254,9 @@ absl::Status CutFinder::ScanAll(LogMetadataFiles metadata) {
 }
 
 absl::Status CutFinder::Run() {
+  LiveJournal uncached(file_system_, source_.log_directory);
+  LiveJournal& journal = source_.cache != nullptr ? source_.cache->journal() : uncached;
+  EVENTLOG_RETURN_IF_ERROR(journal.Verify());
   EVENTLOG_ASSIGN_OR_RETURN(const LogMetadataFiles before_scan,
                             ReadMetadataFiles(file_system_, source_.log_directory));
   if (source_.lists_segments) EVENTLOG_RETURN_IF_ERROR(ListAll(before_scan.catalog));
@@ -264,7 +264,7 @@ absl::Status CutFinder::Run() {
   SegmentOpener opener(source_);
   if (source_.lists_segments) EVENTLOG_RETURN_IF_ERROR(opener.OpenBeforeCut());
   absl::Status read;
-  source_.hold_metadata([&] { read = ReadJournalAndMetadata(); });
+  source_.hold_metadata([&] { read = ReadJournalAndMetadata(&journal); });
   EVENTLOG_RETURN_IF_ERROR(read);
   if (IsScanOutdated(before_scan)) return ChangedDuringCut();
   EVENTLOG_ASSIGN_OR_RETURN(cut_.arena, ReadLiveArena(cut_.metadata.checkpoint));

@@ -17,13 +17,13 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "backup/live_journal.h"
 #include "backup/partition_contents.h"
 #include "eventlog/file_system.h"
 #include "format/catalog_file.h"
 #include "format/checkpoint.h"
 #include "format/file_names.h"
 #include "journal/arena_reader.h"
-#include "journal/journal_reader.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -50,7 +50,7 @@ struct LogCut {
   LogMetadataFiles metadata = {};
   std::map<PartitionKey, PartitionCut> partitions = {};
   // The frames in `partitions` point into the buffers of these two members.
-  JournalContents journal = {};
+  JournalTail journal = {};
   ArenaContents arena = {};
 };
 
@@ -70,7 +70,7 @@ struct CutSource {
   // Whether to fill PartitionCut::listed, which ReadPartitionContents needs.
   bool lists_segments = true;
   bool is_replica = false;
-  CutCache* cache = nullptr;  // optional; the cut is then valid only until the next one is found
+  CutCache* cache = nullptr;  // optional
 };
 
 // Finds a consistent cut. Returns Unavailable if the log changed concurrently, or is a replica that

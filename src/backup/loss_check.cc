@@ -15,6 +15,7 @@
 #include "fmt/format.h"
 #include "group/offset_store.h"
 #include "group/share_groups.h"
+#include "journal/journal_reader.h"
 #include "segment/list_segments.h"
 
 namespace eventlog::inline v1::internal {
@@ -22,10 +23,16 @@ namespace {
 
 constexpr int64_t kAllOffsets = std::numeric_limits<int64_t>::max();
 
+struct StoredBackup {
+  LogMetadataFiles metadata;
+  std::map<PartitionKey, PartitionCut> partitions;
+  JournalContents journal;  // the frames in `partitions` point into it
+};
+
 // Reads the metadata and the journal of a backup. Corrupt or missing parts of the journal are
 // skipped.
-absl::StatusOr<LogCut> ReadBackup(FileSystem* file_system, const std::string& directory) {
-  LogCut backup;
+absl::StatusOr<StoredBackup> ReadBackup(FileSystem* file_system, const std::string& directory) {
+  StoredBackup backup;
   auto metadata = ReadMetadataFiles(file_system, directory);
   if (absl::IsNotFound(metadata.status())) {
     return MakeError(ErrorReason::kCorruptData, std::string(metadata.status().message()));
@@ -232,20 +239,20 @@ void PartitionComparison::ListRepaired(std::vector<std::string>* paths) const {
   }
 }
 
-bool WasRestoredBetween(const LogCut& previous, const LogCut& next) {
+bool WasRestoredBetween(const StoredBackup& previous, const StoredBackup& next) {
   return next.metadata.checkpoint.leader_epoch != previous.metadata.checkpoint.leader_epoch;
 }
 
 // Whether the backups are far enough apart that compaction may have removed a deleted key together
 // with its tombstone. Returns false if the log was restored in between: a deleted key then cannot
 // be distinguished from one that the restored log never had, so both count as lost.
-bool MayKeysVanish(int32_t topic_id, const LogCut& previous, const LogCut& next) {
+bool MayKeysVanish(int32_t topic_id, const StoredBackup& previous, const StoredBackup& next) {
   const Checkpoint& before = previous.metadata.checkpoint;
   const Checkpoint& now = next.metadata.checkpoint;
   if (WasRestoredBetween(previous, next)) return false;
   const int64_t elapsed_ms =
       std::max(now.made.wall_ms - before.made.wall_ms, now.made.log_ms - before.made.log_ms);
-  for (const LogCut* const backup : {&previous, &next}) {
+  for (const StoredBackup* const backup : {&previous, &next}) {
     const CatalogTopic* const topic = FindCatalogTopic(backup->metadata.catalog, topic_id);
     if (topic == nullptr) continue;
     const auto config = FromConfigPairs(topic->partitions, topic->configs);
@@ -257,8 +264,8 @@ bool MayKeysVanish(int32_t topic_id, const LogCut& previous, const LogCut& next)
 // Whether a topic of the previous backup was deleted on purpose. A log that was reverted to an
 // older state also lacks topics, although they were never deleted. After a restore, the two cases
 // cannot be distinguished, so a missing topic counts as lost.
-bool WasDeletedFromSource(const CatalogTopic& topic, const LogCut& previous, const LogCut& next,
-                          const LogMetadataFiles& source) {
+bool WasDeletedFromSource(const CatalogTopic& topic, const StoredBackup& previous,
+                          const StoredBackup& next, const LogMetadataFiles& source) {
   const Checkpoint& before = previous.metadata.checkpoint;
   const Checkpoint& now = next.metadata.checkpoint;
   return !WasRestoredBetween(previous, next) && now.generation >= before.generation &&
@@ -271,7 +278,7 @@ bool WasDeletedFromSource(const CatalogTopic& topic, const LogCut& previous, con
 absl::StatusOr<std::vector<std::string>> CompareBackups(const BackupPair& backups) {
   const auto previous = ReadBackup(backups.file_system, backups.previous);
   if (!previous.ok()) return Annotate(previous.status(), "cannot read the previous backup");
-  EVENTLOG_ASSIGN_OR_RETURN(const LogCut next, ReadBackup(backups.file_system, backups.next));
+  EVENTLOG_ASSIGN_OR_RETURN(const StoredBackup next, ReadBackup(backups.file_system, backups.next));
   std::vector<std::string> repaired;
   const auto journal =
       ReadJournal(backups.file_system, backups.previous, previous->metadata.checkpoint,

@@ -234,10 +234,12 @@ TEST_CASE("appends succeed while a running backup is holding off checkpoints", "
   FaultFileSystem files(&memory);
   CopiedLog log(&files, "log");
   const Acknowledged before = log.acknowledged();
+  bool has_scanned = false;
   bool reads = false;  // the backup is reading the journal, which delays checkpoints
   int64_t appends = 0;
   files.Intercept([&](const FaultFileSystem::Call& call) {
-    reads = reads || (call.name == "List" && call.path == "log/journal");
+    has_scanned = has_scanned || (call.name == "List" && call.path.starts_with("log/segments/"));
+    reads = reads || (has_scanned && call.name == "ReadAt" && call.path.ends_with(".journal"));
     if (std::exchange(reads, false)) {  // ignore the calls of this append itself
       log.Append("disk", 1);
       ++appends;
@@ -247,7 +249,7 @@ TEST_CASE("appends succeed while a running backup is holding off checkpoints", "
   });
   REQUIRE(log.log().Backup("copy").ok());
   files.Heal();
-  CHECK(appends > 20);
+  CHECK(appends > 10);
   CopiedLog::Verify(&files, "copy", before);
 }
 

@@ -303,7 +303,7 @@ TEST_CASE("creating a topic during a backup does not restart the backup", "[back
     return absl::OkStatus();
   });
   REQUIRE(BackUp({.file_system = &files, .log_directory = "log", .directory = "copy"}).ok());
-  CHECK(created == 1);
+  CHECK(created == 2);  // the journal is verified once, and read once
   Log copy = test::OpenLog({.directory = "copy", .file_system = &memory});
   CHECK(EndOf(&copy, "kept") == 1);
 }
@@ -452,6 +452,37 @@ TEST_CASE("a backup finishes even if old segments are deleted during every copy"
   });
   REQUIRE(BackUp({.file_system = &files, .log_directory = "log", .directory = "copy"}).ok());
   CHECK(deletions == 2);
+}
+
+TEST_CASE("a backup finishes although checkpoints are more frequent than reads of a journal file",
+          "[backup]") {
+  MemoryFileSystem memory;
+  Log log = test::OpenLog({.directory = "log",
+                           .background_thread = false,
+                           .max_write_bytes = 512 << 10,
+                           .max_record_bytes = 64 << 10,
+                           .file_system = &memory,
+                           .tuning = {.journal_bytes = 1 << 20}});
+  const Topic trimmed = *log.CreateTopic("trimmed");
+  const Topic kept = *log.CreateTopic("kept");
+  const int records = GENERATE(1, 200);  // the latter overwrite the whole journal
+  FaultFileSystem files(&memory);
+  int checkpoints = 0;
+  files.Intercept([&](const FaultFileSystem::Call& call) {
+    // The size of a file is needed only to read all of it.
+    if (call.name != "Size" || !call.path.starts_with("log/journal")) return absl::OkStatus();
+    REQUIRE(++checkpoints < 30);
+    for (int i = 0; i < records; ++i) {
+      REQUIRE(trimmed.Append({.value = std::string(10'000, 'v')}).ok());
+    }
+    REQUIRE(trimmed.DeleteRecords(0, EndOf(&log, "trimmed")).ok());
+    AppendBy(Route::kAppend, log, kept);
+    return absl::OkStatus();
+  });
+  REQUIRE(BackUp({.file_system = &files, .log_directory = "log", .directory = "copy"}).ok());
+  Log copy = test::OpenLog({.directory = "copy", .file_system = &memory});
+  CHECK(checkpoints > 0);
+  CHECK(EndOf(&copy, "kept") == checkpoints);
 }
 
 TEST_CASE("large Kafka batches to a single partition write no watermark notes to the journal",
