@@ -17,7 +17,10 @@ absl::Status CheckHasLog(FileSystem* file_system, const std::string& directory) 
     return !absl::IsNotFound(file_system->OpenFile(path, FileSystem::Open::kReadOnly).status());
   };
   const bool has_metadata = has(CatalogPath(directory)) || has(CheckpointPath(directory));
-  if (has_metadata && inspect::IsLogCreated(file_system, directory)) return absl::OkStatus();
+  // An unreadable file is reported when the metadata is read.
+  if (has_metadata && inspect::IsLogCreated(file_system, directory).value_or(true)) {
+    return absl::OkStatus();
+  }
   const bool is_store =
       directory.starts_with("s3://") || file_system->List(directory + "/points").ok();
   return MakeError(ErrorReason::kDirectoryNotFound,

@@ -35,15 +35,20 @@ absl::StatusOr<internal::Checkpoint> ReadCheckpoint(FileSystem* file_system,
   return ReadAndDecode(file_system, path, internal::DecodeCheckpoint);
 }
 
-bool IsLogCreated(FileSystem* file_system, const std::string& log_directory) {
+absl::StatusOr<bool> IsLogCreated(FileSystem* file_system, const std::string& log_directory) {
   // The creation ends by writing the checkpoint, and no topic exists before that.
   const auto checkpoint =
       file_system->OpenFile(internal::CheckpointPath(log_directory), FileSystem::Open::kReadOnly);
-  if (!absl::IsNotFound(checkpoint.status())) return true;
+  if (checkpoint.ok()) return true;
+  if (!absl::IsNotFound(checkpoint.status())) return checkpoint.status();
   const auto catalog = ReadCatalog(file_system, internal::CatalogPath(log_directory));
-  if (!absl::IsNotFound(catalog.status())) return !catalog.ok() || catalog->next_topic_id > 1;
+  if (catalog.ok()) return catalog->next_topic_id > 1;
+  if (!absl::IsNotFound(catalog.status())) return catalog.status();
+  // Segments without a catalog belong to a log that has lost files.
   const auto segments = file_system->List(internal::SegmentsDirectory(log_directory));
-  return segments.ok() ? !segments->empty() : !absl::IsNotFound(segments.status());
+  if (absl::IsNotFound(segments.status())) return false;
+  EVENTLOG_RETURN_IF_ERROR(segments);
+  return !segments->empty();
 }
 
 absl::Status CheckSameLog(const std::string& log_directory, const internal::CatalogFile& catalog,

@@ -39,7 +39,8 @@ absl::StatusOr<internal::Checkpoint> ReadCheckpoint(FileSystem* file_system,
 
 // Whether a log was created in the directory, even if it has lost files since. False while the
 // creation is running or after it was interrupted, because a writer would then start it again.
-bool IsLogCreated(FileSystem* file_system, const std::string& log_directory);
+// Fails if a file cannot be read or decoded.
+absl::StatusOr<bool> IsLogCreated(FileSystem* file_system, const std::string& log_directory);
 
 // Returns DataLoss (kCorruptData) if the catalog and the checkpoint have different log IDs.
 absl::Status CheckSameLog(const std::string& log_directory, const internal::CatalogFile& catalog,

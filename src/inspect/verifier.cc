@@ -90,7 +90,8 @@ absl::Status Verifier::FindLog() {
     return internal::MakeError(ErrorReason::kDirectoryNotFound, directory_ + ": no such directory");
   }
   EVENTLOG_RETURN_IF_ERROR(names);
-  if (IsLogCreated(file_system_, directory_)) return absl::OkStatus();
+  // An unreadable file is reported when it is verified.
+  if (IsLogCreated(file_system_, directory_).value_or(true)) return absl::OkStatus();
   return internal::MakeError(ErrorReason::kDirectoryNotFound,
                              directory_ + ": the directory contains no log");
 }

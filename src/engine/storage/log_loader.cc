@@ -14,6 +14,7 @@
 #include "format/file_names.h"
 #include "format/leader_epoch.h"
 #include "format/restore_staging.h"
+#include "inspect/stored_file.h"
 #include "io/durable_file.h"
 
 namespace eventlog::inline v1::internal {
@@ -28,8 +29,10 @@ absl::Status LogLoader::OpenOrCreate() {
                     "standalone, first make this replica the leader, then remove {}",
                     environment_.options->directory, replica));
   }
-  EVENTLOG_ASSIGN_OR_RETURN(const bool is_new, IsNewLog());
-  if (!is_new) return Recover(environment_.options->recovery_mode);
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const bool is_created,
+      inspect::IsLogCreated(environment_.storage->file_system(), environment_.options->directory));
+  if (is_created) return Recover(environment_.options->recovery_mode);
   if (environment_.options->open_mode == OpenMode::kExisting) {
     return MakeError(ErrorReason::kDirectoryNotFound,
                      environment_.options->directory + ": there is no log");
@@ -47,30 +50,6 @@ absl::Status LogLoader::OpenOrCreate() {
                                  environment_.options->directory, staging));
   }
   return CreateLog();
-}
-
-// Returns whether the log must be created. Creating a log writes the checkpoint last. So a log that
-// has no checkpoint and never had a topic was not created completely, and creating it again loses
-// nothing.
-absl::StatusOr<bool> LogLoader::IsNewLog() const {
-  const absl::Status checkpoint =
-      environment_.storage->file_system()
-          ->OpenFile(CheckpointPath(environment_.options->directory), FileSystem::Open::kReadOnly)
-          .status();
-  if (checkpoint.ok()) return false;
-  if (!absl::IsNotFound(checkpoint)) return checkpoint;
-  absl::Status loaded = catalog()->Load();
-  if (absl::IsNotFound(loaded)) {
-    // If segments exist without a catalog, this is an existing log that has lost files, not a new
-    // log.
-    auto segments = environment_.storage->file_system()->List(
-        SegmentsDirectory(environment_.options->directory));
-    if (absl::IsNotFound(segments.status())) return true;
-    EVENTLOG_RETURN_IF_ERROR(segments);
-    return segments->empty();
-  }
-  EVENTLOG_RETURN_IF_ERROR(loaded);
-  return catalog()->topics().empty() && catalog()->next_topic_id() == 1;
 }
 
 absl::Status LogLoader::CreateLog() {

@@ -52,7 +52,6 @@ class LogLoader {
  private:
   Journal* journal() const { return environment_.storage->journal(); }
   TopicCatalog* catalog() const { return environment_.storage->catalog(); }
-  absl::StatusOr<bool> IsNewLog() const;
   absl::Status CreateFiles(Checkpoint* first) const;
   // Starts the journal and the arena for the checkpoint's generation, and points the checkpoint at
   // the journal's first group. The caller must then write the checkpoint.
