@@ -342,7 +342,8 @@ TEST_CASE("Seek and Poll detect truncation by leader epoch and report the diverg
     auto consumer = log.NewConsumer({.topics = {"t"}});
     ConsumerRecords records;
     REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
-    old_epoch = records[3].leader_epoch();
+    REQUIRE(!records.empty());
+    old_epoch = records[0].leader_epoch();
   }
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t");
