@@ -138,6 +138,11 @@ void RunCluster(const Plan& plan, Facts* facts) {
 
 }  // namespace eventlog::test::modes
 
+#ifdef __SANITIZE_THREAD__
+// A member exits without waiting for its workloads, which may be joining a component's threads.
+extern "C" const char* __tsan_default_options() { return "report_thread_leaks=0"; }
+#endif
+
 // Replaces the function of the C library, so that the supervisor can hold a member's fsyncs.
 // NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name)
 extern "C" int fdatasync(int fd) {
