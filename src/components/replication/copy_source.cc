@@ -11,11 +11,13 @@ absl::StatusOr<CopyResponse> CopySource::Answer(Engine* engine, const CopyReques
                                                 const EntryId& applied,
                                                 absl::FunctionRef<Newest()> newest) {
   if (request.topic_id < 0) return Describe(engine, request, applied, newest);
-  CopyResponse response;
-  EVENTLOG_ASSIGN_OR_RETURN(response.bytes,
+  EVENTLOG_ASSIGN_OR_RETURN(CopiedRecords records,
                             engine->copier().ReadForCopy({request.topic_id, request.partition},
                                                          request.offset, kMaxBytes));
-  response.copy = request.copy;
+  CopyResponse response = {.copy = request.copy,
+                           .bytes = std::move(records.batches),
+                           .deleted_below = records.deleted_below};
+  if (response.deleted_below > 0) response.upto = newest().entry;
   response.size = response.bytes.size();
   const uint64_t from = std::min<uint64_t>(request.position, response.size);
   if (from > 0 || response.size > kMaxBytes)

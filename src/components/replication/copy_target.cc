@@ -1,5 +1,6 @@
 #include "replication/copy_target.h"
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
 
@@ -20,6 +21,7 @@ std::optional<CopyRequest> CopyTarget::Next() const {
 }
 
 absl::Status CopyTarget::Take(CopyResponse response) {
+  if (response.deleted_below > 0 && !wanted_.empty()) return SkipDeleted(response);
   if (!has_description_ && response.copy != copy_) {
     part_.clear();
     copy_ = response.copy;
@@ -32,10 +34,6 @@ absl::Status CopyTarget::Take(CopyResponse response) {
   if (part_.size() < response.size) return absl::OkStatus();
   std::string whole = std::exchange(part_, std::string());
   if (!has_description_) return Begin(whole);
-  if (whole.empty()) {
-    wanted_.pop_back();  // the topic was deleted
-    return absl::OkStatus();
-  }
   Wanted& wanted = wanted_.back();
   partition_ = wanted.records.partition;
   taken_ = std::move(whole);
@@ -43,9 +41,22 @@ absl::Status CopyTarget::Take(CopyResponse response) {
   // receives later records as replicated entries, after the copy.
   EVENTLOG_ASSIGN_OR_RETURN(wanted.next_offset,
                             partition_->KeepStoredBelow(wanted.records.end_offset, &taken_));
-  if (taken_.empty())
+  if (taken_.empty()) {  // a leader of an earlier release has deleted the topic
     return absl::UnavailableError(
         "the leader deleted records during the copy; the copy must restart");
+  }
+  SkipComplete();
+  return absl::OkStatus();
+}
+
+// Restarting instead would never finish while the leader keeps deleting new records.
+absl::Status CopyTarget::SkipDeleted(const CopyResponse& response) {
+  Wanted& wanted = wanted_.back();
+  wanted.next_offset = std::min(response.deleted_below, wanted.records.end_offset);
+  EVENTLOG_RETURN_IF_ERROR(
+      engine_->copier().SkipTo({{wanted.records.partition, wanted.next_offset}}));
+  deletions_upto_ = std::max(deletions_upto_, response.upto);
+  part_.clear();
   SkipComplete();
   return absl::OkStatus();
 }

@@ -30,6 +30,8 @@ class CopyTarget {
   // copy.
   absl::StatusOr<bool> Store();
   const EntryId& copy() const { return copy_; }
+  // The copy lacks records that entries up to this one have deleted. EntryId() if it lacks none.
+  const EntryId& deletions_upto() const { return deletions_upto_; }
 
  private:
   // Records of one partition that remain to be copied.
@@ -39,10 +41,12 @@ class CopyTarget {
   };
 
   absl::Status Begin(std::string_view description);
+  absl::Status SkipDeleted(const CopyResponse& response);
   void SkipComplete();
 
   Engine* const engine_;
   EntryId copy_;
+  EntryId deletions_upto_;
   // The bytes received so far of the log's description, or of a range of records, if that needs
   // several responses.
   std::string part_;

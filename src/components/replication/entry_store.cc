@@ -117,6 +117,7 @@ struct WrittenNotes : Records {
     }
     last.copies = reader.remaining() > 0 && reader.Read<uint8_t>() != 0;
     last.copied = reader.remaining() > 0 ? TakeName(&reader) : kAnyEntry;
+    if (!last.copies && last.copied == kAnyEntry) last.copied = EntryId();
     last.topics = reader.remaining() > 0 ? TakeName(&reader) : EntryId();
     last.follows = reader.remaining() > 0 && reader.Read<uint8_t>() != 0;
     return reader.ok() ? absl::OkStatus()

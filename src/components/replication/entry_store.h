@@ -27,8 +27,12 @@ struct ReplicaNotes {
   EntryId topics = {};   // like `applied`, but only for entries that change topics
   bool copies = false;   // a full copy of the log is in progress
   bool follows = false;  // true if it has followed a leader since it last was the leader
-  // During a full copy: the newest entry whose change the copied data may contain.
+  // During a full copy: the newest entry whose change the copied data may contain. Afterwards:
+  // the newest entry whose deletions it may contain.
   EntryId copied = {};
+
+  // Whether the log, with the entries up to `last`, is in a state that the leader never had.
+  bool IsIncomplete(const EntryId& last) const { return copies || last < copied; }
   friend bool operator==(const ReplicaNotes&, const ReplicaNotes&) = default;
 };
 

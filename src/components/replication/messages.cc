@@ -168,6 +168,7 @@ std::string Encode(const CopyResponse& response) {
   writer.Name(response.upto);
   writer.Number(response.size);
   writer.Text(response.bytes);
+  if (response.deleted_below > 0) writer.Number(response.deleted_below);
   return writer.Finish();
 }
 
@@ -192,7 +193,11 @@ absl::StatusOr<CopyResponse> DecodeCopyResponse(std::string_view bytes) {
   response.upto = ReadName(&reader);
   response.size = reader.Read<uint64_t>();
   response.bytes = reader.ReadString();
-  EVENTLOG_RETURN_IF_ERROR(Close(reader, IsName(response.copy) && IsName(response.upto)));
+  const bool is_deletion = reader.remaining() > 0;
+  if (is_deletion) response.deleted_below = reader.Read<int64_t>();
+  const bool is_possible =
+      IsName(response.copy) && IsName(response.upto) && is_deletion == (response.deleted_below > 0);
+  EVENTLOG_RETURN_IF_ERROR(Close(reader, is_possible));
   return response;
 }
 

@@ -93,10 +93,13 @@ struct CopyRequest {
 struct CopyResponse {
   EntryId copy = {};  // the copy contains the changes of all entries up to this one
   // The copy contains no change of an entry after this one. Set only in responses that carry the
-  // description.
+  // description or `deleted_below`.
   EntryId upto = {};
   uint64_t size = 0;  // total size of the data of which `bytes` is one part
   std::string bytes = {};
+  // If positive, the requested records were deleted up to this offset, and `bytes` is empty. It is
+  // encoded only then. A follower of an earlier release rejects it, and restarts its copy.
+  int64_t deleted_below = 0;
   friend bool operator==(const CopyResponse&, const CopyResponse&) = default;
 };
 

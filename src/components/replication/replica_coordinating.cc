@@ -153,7 +153,8 @@ std::optional<Leadership> ReplicaNode::RestoredRecord(int64_t version) const {
 std::optional<Leadership> ReplicaNode::NextRecord(const Leadership& stored) {
   const absl::Duration now = clock_->Monotonic();
   const ReplicaId id = protocol_->id();
-  if (engine_->health().poisoned() || !apply_error_.ok() || notes_.copies) return std::nullopt;
+  if (engine_->health().poisoned() || !apply_error_.ok()) return std::nullopt;
+  if (notes_.IsIncomplete(protocol_->chain().last())) return std::nullopt;
   if (stored.version < protocol_->leadership().version) return RestoredRecord(stored.version);
   if (stored.version == 0) {
     const bool is_lost = options_.coordinator != nullptr && notes_.lineage.log != Uuid();

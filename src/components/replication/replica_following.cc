@@ -51,7 +51,8 @@ absl::Status ReplicaNode::TakeEntries(std::string_view bytes) {
     if (protocol_->is_leader()) return absl::OkStatus();
     // If a full copy is incomplete and another replica has been promoted since it began, the copy
     // can continue only if the new leader's log has every change that was copied so far.
-    const bool has_other_copy = notes_.copies && response.lineage.log != notes_.lineage.log &&
+    const bool has_other_copy = notes_.IsIncomplete(protocol_->chain().last()) &&
+                                response.lineage.log != notes_.lineage.log &&
                                 (response.lineage.parent != notes_.lineage.log ||
                                  notes_.copied > response.lineage.parent_end);
     const bool is_unrelated = response.verdict == Verdict::kOtherLog && response.epoch == 0;
@@ -121,10 +122,10 @@ absl::Status ReplicaNode::TakeCopy(std::string_view bytes) {
   if (!is_complete) return absl::OkStatus();
   MutexLock lock(&mutex_);
   const EntryId base = copy_->copy();
+  notes_.copied = copy_->deletions_upto();
   copy_.reset();
   notes_.base = notes_.applied = base;
   notes_.copies = false;
-  notes_.copied = EntryId();
   if (const absl::Status begun = store_->Reset(notes_); !begun.ok()) {
     FailStore(begun);
     return begun;

@@ -80,7 +80,7 @@ absl::Status ReplicaNode::Start(Engine* engine) {
   // The file's existence tells a backup that this replica maintains it. Settle retries.
   MarkUnsettled(log_options_.file_system, log_options_.directory).IgnoreError();
   const bool has_to_lead = options_.leader.empty() && options_.coordinator == nullptr;
-  if (found.notes.copies && has_to_lead) return IncompleteCopy();
+  if (found.notes.IsIncomplete(found.chain.last()) && has_to_lead) return IncompleteCopy();
   // The log has never been replicated if it has neither entries nor a lineage. With a lineage but
   // no entries, its data comes from an unfinished full copy of the leader's log.
   const bool was_alone = found.chain.last() == EntryId() && found.notes.lineage == Lineage();
@@ -293,7 +293,7 @@ absl::Status ReplicaNode::Promote() {
   }
   {
     MutexLock lock(&mutex_);
-    if (notes_.copies) return IncompleteCopy();
+    if (notes_.IsIncomplete(protocol_->chain().last())) return IncompleteCopy();
     if (ReasonOf(failure_) == ErrorReason::kWrongLog) failure_ = absl::OkStatus();
     is_promoted_ = true;
   }

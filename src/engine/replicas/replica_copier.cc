@@ -1,7 +1,9 @@
 #include "engine/replicas/replica_copier.h"
 
 #include <algorithm>
+#include <limits>
 #include <set>
+#include <utility>
 
 #include "engine/topics/topic_state.h"
 #include "eventlog/status_macros.h"
@@ -47,26 +49,37 @@ absl::StatusOr<LogCopy> ReplicaCopier::DescribeForCopy() const {
   return copy;
 }
 
-absl::StatusOr<std::string> ReplicaCopier::ReadForCopy(const PartitionKey& key, int64_t offset,
-                                                       int64_t max_bytes) const {
+absl::StatusOr<CopiedRecords> ReplicaCopier::ReadForCopy(const PartitionKey& key, int64_t offset,
+                                                         int64_t max_bytes) const {
   const std::shared_ptr<TopicState> topic = environment_.topics->ById(key.first);
-  if (topic == nullptr && key.first >= catalog()->next_topic_id()) {
+  if (topic == nullptr) {
+    // A new topic is in the catalog before it is open, and must not be taken for a deleted one.
+    const TopicManager::Guard no_topic_change(environment_.topic_manager);
+    if (key.first < catalog()->next_topic_id() && environment_.topics->ById(key.first) == nullptr) {
+      return CopiedRecords{.deleted_below = std::numeric_limits<int64_t>::max()};
+    }
     return absl::UnavailableError(
         "cannot copy the topic from this replica: it does not have the topic yet");
   }
-  if (topic == nullptr) return std::string();  // deleted; the follower learns that later
   EVENTLOG_ASSIGN_OR_RETURN(const auto partition, topic->FindPartition(key.second));
   std::vector<StoredBatch> batches;
   const auto read = [&]() -> absl::Status {
     FetchCursor cursor;
     return partition->Read(offset, max_bytes, &cursor, &batches);
   };
-  EVENTLOG_RETURN_IF_ERROR(read());
+  absl::Status status = read();
   if (!batches.empty() && batches.front().stored.empty()) {  // the batches are not in a segment yet
     batches.clear();
     EVENTLOG_RETURN_IF_ERROR(partition->SealAll());
-    EVENTLOG_RETURN_IF_ERROR(read());
+    status = read();
   }
+  // The follower needs every state change that follows its LogCopy, or else a newer LogCopy.
+  const bool has_state =
+      *topic->name() == kConsumerOffsetsTopic || *topic->name() == kShareStateTopic;
+  if (ReasonOf(status) == ErrorReason::kBelowLogStart && !has_state) {
+    return CopiedRecords{.deleted_below = partition->log_start_offset()};
+  }
+  EVENTLOG_RETURN_IF_ERROR(status);
   if (batches.empty()) {
     return absl::UnavailableError("the records to copy were deleted; restart the copy");
   }
@@ -79,7 +92,7 @@ absl::StatusOr<std::string> ReplicaCopier::ReadForCopy(const PartitionKey& key, 
     if (!bytes.empty() && bytes.size() + batch.stored.size() > most) break;
     bytes += batch.stored;
   }
-  return bytes;
+  return CopiedRecords{.batches = std::move(bytes)};
 }
 
 absl::StatusOr<std::vector<MissingRecords>> ReplicaCopier::BeginCopy(const LogCopy& copy) const {
@@ -96,23 +109,32 @@ absl::StatusOr<std::vector<MissingRecords>> ReplicaCopier::BeginCopy(const LogCo
     EVENTLOG_RETURN_IF_ERROR(environment_.topic_manager->ApplyPut(topic));
   EVENTLOG_RETURN_IF_ERROR(catalog()->SkipIds(copy.catalog.next_topic_id));
   std::vector<MissingRecords> missing;
-  // Block checkpoints from here on. A checkpoint that included only some of the new log start
-  // offsets could delete segments before all those offsets are durable.
-  const Checkpointer::Guard no_checkpoint(environment_.checkpointer);
+  std::vector<LogStart> log_starts;
   for (const PartitionCheckpoint& entry : copy.checkpoint.partitions) {
     const std::shared_ptr<TopicState> topic = environment_.topics->ById(entry.topic_id);
     if (topic == nullptr) continue;
     EVENTLOG_RETURN_IF_ERROR(topic->FindPartition(entry.partition).status());
     const std::shared_ptr<Partition>& partition = topic->partition(entry.partition);
-    EVENTLOG_RETURN_IF_ERROR(partition->SkipTo(entry.log_start_offset));
+    log_starts.push_back({partition, entry.log_start_offset});
     missing.push_back({partition, {entry.topic_id, entry.partition}, entry.end_offset});
+  }
+  EVENTLOG_RETURN_IF_ERROR(SkipTo(log_starts));
+  return missing;
+}
+
+absl::Status ReplicaCopier::SkipTo(absl::Span<const LogStart> log_starts) const {
+  // A checkpoint that included only some of the new log start offsets could delete segments before
+  // all those offsets are durable.
+  const Checkpointer::Guard no_checkpoint(environment_.checkpointer);
+  for (const LogStart& each : log_starts) {
+    EVENTLOG_RETURN_IF_ERROR(each.partition->SkipTo(each.offset));
   }
   // After this checkpoint, nothing references the segments below the new log start offsets.
   EVENTLOG_RETURN_IF_ERROR(environment_.checkpointer->MakeGuarded());
-  for (const MissingRecords& each : missing) {
+  for (const LogStart& each : log_starts) {
     each.partition->RemoveBelowLogStart().IgnoreError();  // a leftover file is harmless
   }
-  return missing;
+  return absl::OkStatus();
 }
 
 absl::Status ReplicaCopier::FinishCopy(LogCopy copy) const {

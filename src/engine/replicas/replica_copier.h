@@ -37,6 +37,12 @@ struct MissingRecords {
   int64_t end_offset = 0;
 };
 
+// Either batches in their stored form, or the offset below which the records were deleted.
+struct CopiedRecords {
+  std::string batches = {};
+  int64_t deleted_below = 0;
+};
+
 // The parts of the log that the ReplicaCopier uses. They must outlive it.
 struct CopierEnvironment {
   const LogOptions* options = nullptr;
@@ -56,15 +62,18 @@ class ReplicaCopier {
   // --- In the replica that is copied
   absl::StatusOr<LogCopy> DescribeForCopy() const;
   // Returns whole batches in their stored form, starting with the one that contains `offset`: as
-  // many as fit in `max_bytes`, and at least one. Returns an empty string if the topic was deleted.
-  absl::StatusOr<std::string> ReadForCopy(const PartitionKey& key, int64_t offset,
-                                          int64_t max_bytes) const;
+  // many as fit in `max_bytes`, and at least one.
+  absl::StatusOr<CopiedRecords> ReadForCopy(const PartitionKey& key, int64_t offset,
+                                            int64_t max_bytes) const;
 
   // --- In the follower
   // Creates, alters and deletes topics to match the leader's LogCopy, and returns the offset ranges
   // that this log lacks. The caller appends those records with Partition::AppendStored and then
   // calls FinishCopy.
   absl::StatusOr<std::vector<MissingRecords>> BeginCopy(const LogCopy& copy) const;
+  // Durably restarts each partition that ends below its new log start offset, empty, at that
+  // offset.
+  absl::Status SkipTo(absl::Span<const LogStart> log_starts) const;
   absl::Status FinishCopy(LogCopy copy) const;
 
  private:

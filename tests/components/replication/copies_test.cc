@@ -4,6 +4,7 @@
 #include "eventlog/testing/fault_file_system.h"
 #include "io/durable_file.h"
 #include "support/catch.h"
+#include "support/worlds.h"
 
 namespace eventlog::test {
 namespace {
@@ -145,6 +146,61 @@ TEST_CASE("a replica's full copy completes even if the leader deletes records du
   machines.Run(leader, absl::Minutes(1));
   CHECK(EndOf(standby, "old") == 2);
   CHECK(EndOf(standby, "t") == 30);
+}
+
+TEST_CASE("a full copy completes while the leader keeps deleting its newest records or topics",
+          "[replication]") {
+  const bool deletes_topics = GENERATE(false, true);
+  const int64_t kept = GENERATE(0, 3);
+  Machines machines;
+  Replica leader = machines.Open(&machines.disks[0], "a");
+  Log& log = leader.log();
+  AppendLarge(log, 30);
+  const auto step = [&] {
+    const Topic old = *log.OpenTopic("queue");
+    const int64_t start = std::max<int64_t>(0, EndOf(leader, "queue") - kept);
+    REQUIRE((deletes_topics ? log.DeleteTopic("queue") : old.DeleteRecords(0, start)).ok());
+    REQUIRE(log.OpenTopic("queue")->AppendAll({{.value = "a"}, {.value = "b"}}).ok());
+    machines.Run(leader, absl::Milliseconds(50));
+  };
+  for (int i = 0; i < 20; ++i) step();
+  machines.copy_bytes_per_second = 1'000'000;
+  Replica standby = machines.Open(&machines.disks[1], "b", "a");
+  for (int i = 0; i < 200; ++i) step();
+  REQUIRE(standby.lag() < absl::Seconds(2));
+  machines.Run(leader, absl::Seconds(1));
+  machines.network.Isolate("a");
+  standby = Replica();
+  standby = machines.Open(&machines.disks[1], "b");
+  CHECK(EndOf(standby, "t") == 30);
+  CHECK(EndOf(standby, "queue") == EndOf(leader, "queue"));
+  CHECK(ReadTopic(&standby.log(), "queue").size() == ReadTopic(&log, "queue").size());
+}
+
+TEST_CASE("a standby that is promoted just after its full copy has records that were being moved",
+          "[replication]") {
+  const bool restarts = GENERATE(false, true);
+  for (int steps = 0;; ++steps) {
+    REQUIRE(steps < 20);
+    Machines machines;
+    REQUIRE(Log::Open(machines.LogOn(&machines.disks[0]))->OpenTopic("from")->Append({}).ok());
+    Replica leader = machines.Open(&machines.disks[0], "a");
+    machines.copy_bytes_per_second = 1'000'000;  // one response per step
+    Replica standby = machines.Open(&machines.disks[1], "b", "a");
+    while (EndOf(standby, "from") < 0) machines.Run(leader, absl::Milliseconds(50));
+    REQUIRE(EndOf(standby, "from") == 0);
+    REQUIRE(leader.log().OpenTopic("to")->Append({}).ok());
+    REQUIRE(leader.log().OpenTopic("from")->DeleteRecords(0, 1).ok());
+    machines.Run(leader, steps * absl::Milliseconds(50));
+    machines.network.Isolate("a");
+    if (restarts) {
+      standby = Replica();
+      standby = machines.Open(&machines.disks[1], "b", "a");
+    }
+    if (absl::IsFailedPrecondition(standby.Promote())) continue;
+    CHECK(EndOf(standby, "to") == 1);
+    break;
+  }
 }
 
 TEST_CASE("a producer's lingering records block neither replication nor deletion of old entries",

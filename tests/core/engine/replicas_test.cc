@@ -178,7 +178,7 @@ void Copy(Replica* leader, Replica* follower) {
       const auto piece =
           leader->engine->copier().ReadForCopy(each.key, each.partition->high_watermark(), 1);
       REQUIRE(piece.ok());
-      const absl::Status appended = each.partition->AppendStored(*piece);
+      const absl::Status appended = each.partition->AppendStored(piece->batches);
       INFO(appended);
       REQUIRE(appended.ok());
     }
@@ -241,7 +241,7 @@ TEST_CASE("ReadForCopy returns as many whole batches as fit in max_bytes", "[eng
   const auto size = [&](int64_t max_bytes) {
     const auto piece = leader.engine->copier().ReadForCopy(key, 0, max_bytes);
     REQUIRE(piece.ok());
-    return static_cast<int64_t>(piece->size());
+    return static_cast<int64_t>(piece->batches.size());
   };
   constexpr int64_t kMaxBytes = 900'000;
   const int64_t several = size(kMaxBytes);

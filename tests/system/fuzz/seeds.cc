@@ -327,6 +327,7 @@ void AddReplicas(SeedMaker* seeds) {
       .Add("copy-request", without_hash(Encode(internal::CopyRequest{{2, 2}, 1, 3, 1000})))
       .Add("copy-answer",
            without_hash(Encode(internal::CopyResponse{{2, 2}, {2, 3}, 9, "records"})))
+      .Add("copy-deletion", without_hash(Encode(internal::CopyResponse{.deleted_below = 7})))
       .Add("cut", without_hash(Encode(answer)).substr(0, 60));
   answer.after = {2, 0};
   answer.entries = {{{2, 9}, "part"}};
