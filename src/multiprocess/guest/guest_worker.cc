@@ -10,13 +10,21 @@ absl::StatusOr<std::vector<GuestJob>> GuestWorker::Take() {
   EVENTLOG_RETURN_IF_ERROR(link_->failure());
   if (!link_->has_owner()) return std::vector<GuestJob>();
   OwnerLink::Wait wait(link_, WaitPolicy::kForPoll);
-  const int64_t claims = consumers_->jobs()->claims();
+  HeldJobs* const held = consumers_->jobs();
+  const int64_t claims = held->claims();
   const TakeJobs request = {registration_->id(), consumers_->NewTakeNumber()};
   // Clear the flag before the request, so that a notification that arrives during it is not lost.
   registration_->SetHasJobs(false);
-  absl::StatusOr<Reply> reply = link_->Ask(request, 0, &wait);
+  bool has_begun = false;
+  absl::StatusOr<Reply> reply = link_->Ask(request, 0, &wait, [&](Revision) {
+    held->BeginTake();  // not earlier, because Ask may wait for the next owner
+    has_begun = true;
+    return absl::OkStatus();
+  });
   const bool has_response = reply.ok() && reply->response.has_value();
-  if (has_response && consumers_->jobs()->Add(claims, options_, reply->response->jobs)) {
+  const bool is_held = has_response && held->Add(claims, options_, reply->response->jobs);
+  if (has_begun) held->EndTake();
+  if (is_held) {
     if (reply->response->has_more) registration_->SetHasJobs(true);
     EVENTLOG_RETURN_IF_ERROR(reply->response->status);
     return std::move(reply->response->jobs);

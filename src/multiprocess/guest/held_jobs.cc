@@ -34,6 +34,26 @@ bool HeldJobs::Add(int64_t claims, const ShareConsumerOptions& worker,
   return true;
 }
 
+void HeldJobs::BeginTake() {
+  MutexLock lock(&mutex_);
+  ++takes_;
+}
+
+void HeldJobs::EndTake() {
+  MutexLock lock(&mutex_);
+  if (--takes_ == 0) takes_ended_.NotifyAll();
+}
+
+void HeldJobs::AwaitTakes() {
+  // A connection that a forked child of the owner has inherited ends only after the failover.
+  Clock* const clock = Clock::System();
+  const absl::Duration end = clock->Monotonic() + absl::Seconds(1);
+  MutexLock lock(&mutex_);
+  while (takes_ > 0 && clock->Monotonic() < end) {
+    takes_ended_.WaitFor(&mutex_, end - clock->Monotonic());
+  }
+}
+
 void HeldJobs::Forget(const JobRef& job) {
   MutexLock lock(&mutex_);
   const auto held = held_.find(job.holder);

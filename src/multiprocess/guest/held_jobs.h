@@ -24,6 +24,12 @@ class HeldJobs {
   // requested. Returns false if a failover has happened since then, because the new owner does not
   // know about these jobs.
   bool Add(int64_t claims, const ShareConsumerOptions& worker, absl::Span<const GuestJob> jobs);
+  // Enclose a request for jobs, from before it is sent until after Add.
+  void BeginTake();
+  void EndTake();
+  // Waits briefly for those requests. An owner that has exited may have responded to them, and the
+  // next owner would treat their jobs as lost unless they are claimed.
+  void AwaitTakes();
   // Removes an acknowledged job.
   void Forget(const JobRef& job);
   // Removes all jobs of the holder, and returns whether it had any.
@@ -43,6 +49,8 @@ class HeldJobs {
   mutable Mutex mutex_;
   std::map<ShareHolder, Held> held_ ABSL_GUARDED_BY(mutex_);
   int64_t claims_ ABSL_GUARDED_BY(mutex_) = 0;
+  int takes_ ABSL_GUARDED_BY(mutex_) = 0;
+  CondVar takes_ended_;
 };
 
 }  // namespace eventlog::inline v1::internal::multiprocess

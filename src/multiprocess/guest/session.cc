@@ -41,6 +41,7 @@ Session::Session(std::unique_ptr<Channel> channel, Engine* engine, OwnerLink* li
 Session::~Session() {
   link_->SetOwner({});
   consumers_->EndSession();
+  if (welcome_.has_value()) consumers_->jobs()->AwaitTakes();
 }
 
 std::string Session::peer() const { return NameOfPeer(*channel_); }

@@ -1,10 +1,13 @@
 // Tests of lost jobs and of JobQueue across the processes of a shared log.
 #include <future>
+#include <optional>
 #include <string>
 
 #include "client/handle_access.h"
 #include "core/multiprocess/processes.h"
+#include "engine/engine.h"
 #include "engine/topics/topic_state.h"
+#include "eventlog/interruptible.h"
 
 namespace eventlog::test {
 namespace {
@@ -101,6 +104,35 @@ TEST_CASE("the job of a process that closes the log is available immediately", "
   ConsumerRecords job;
   REQUIRE(Take(&worker, &job) == Values{"job"});
   CHECK(job[0].delivery_count() == 2);
+}
+
+TEST_CASE("a guest keeps a job that the owner has delivered just before it closes", "[shared]") {
+  const SharedLogDir place;
+  Log owner = place.Open();
+  Log guest = place.Open();
+  const Topic topic = Must(owner.OpenTopic("t"));
+  Must(Must(guest.OpenTopic("t")).AppendAll({{.value = "first"}, {.value = "second"}}));
+  ShareConsumer worker = Must(guest.NewShareConsumer(WorkerWith(absl::Milliseconds(1))));
+  ConsumerRecords job;
+  REQUIRE(Take(&worker, &job) == Values{"first"});  // creates the topic for the queue's state
+  Must(worker.Accept(job[0]));
+  const JobQueue jobs = Must(JobQueue::Open(topic, "w"));
+  const auto queue = internal::HandleAccess::State(owner)->shares()->QueuesOf("w").at(0);
+  std::optional<internal::MutexLock> no_delivery(&queue->reading);
+  std::future<absl::Status> closed;
+  // Keeps the polling thread from reading the response while the owner sends it and closes.
+  const Interruptible delay([&] {
+    if (closed.valid()) return false;
+    no_delivery.reset();
+    CHECK(Eventually([&] { return Must(jobs.Count()).running == 1; }));
+    closed = std::async(std::launch::async, [&] { return owner.Close(); });
+    absl::SleepFor(absl::Milliseconds(200));
+    return false;
+  });
+  REQUIRE(Take(&worker, &job) == Values{"second"});
+  CHECK(job[0].delivery_count() == 1);
+  Must(closed.get());
+  Must(worker.Accept(job[0]));
 }
 
 TEST_CASE("every process of a shared log can describe, cancel and give back jobs",
