@@ -38,7 +38,7 @@ set(linux
   net/standby_thread net/frame_client net/listener net/loop net/tcp_link net/tcp_transport net/tls
   console/event_stores security/digest)
 list(JOIN linux | linux)
-add_executable(broker ${src}/os/posix/system_clock.cc)
+add_executable(broker ${src}/inspect/stored_file.cc ${src}/os/posix/system_clock.cc)
 set(components ${src}/components)
 file(GLOB kafka LIST_DIRECTORIES ON ${components}/kafka/*)
 foreach(folder client engine catalog group partition journal segment format io base)
