@@ -231,9 +231,10 @@ absl::StatusOr<Pull> DecodePull(std::string_view bytes) {
   pull.part = ReadName(&reader);
   pull.part_bytes = reader.Read<uint64_t>();
   pull.log = ReadId(&reader);
-  pull.leaves = reader.Read<uint8_t>() != 0;
-  const bool is_possible =
-      IsName(pull.synced) && IsName(pull.committed) && Rise(pull.ends) && IsName(pull.part);
+  const auto leaves = reader.Read<uint8_t>();
+  pull.leaves = leaves == 1;
+  const bool is_possible = IsName(pull.synced) && IsName(pull.committed) && Rise(pull.ends) &&
+                           IsName(pull.part) && leaves <= 1;
   EVENTLOG_RETURN_IF_ERROR(Close(reader, is_possible));
   return pull;
 }
