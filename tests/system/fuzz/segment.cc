@@ -80,9 +80,16 @@ void CheckSearch(SegmentFile* file) {
     if (*next < 0) return;
     EVENTLOG_ASSERT(*next >= at);
     std::vector<StoredBatch> batches;
-    EVENTLOG_ASSERT(ReadBatches(file->file.get(), "", file->seed, {*next, size, 1}, &batches).ok());
+    internal::BatchRange range = {.position = *next, .limit = size, .max_bytes = 1};
+    const absl::Status read = ReadBatches(file->file.get(), "", file->seed, range, &batches);
+    if (read.ok()) {
+      CheckBatch(*file, batches.front());
+    } else {  // the batch's codec is not in this build
+      EVENTLOG_ASSERT(absl::IsUnimplemented(read));
+      range.needs_records = false;
+      EVENTLOG_ASSERT(ReadBatches(file->file.get(), "", file->seed, range, &batches).ok());
+    }
     EVENTLOG_ASSERT(batches.size() == 1);
-    CheckBatch(*file, batches.front());
     at = *next + 1;
   }
 }
