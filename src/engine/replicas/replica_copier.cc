@@ -9,6 +9,15 @@
 #include "eventlog/status_macros.h"
 
 namespace eventlog::inline v1::internal {
+namespace {
+
+// Whether the topic's records are state changes. The follower needs every state change that follows
+// its LogCopy, or else a newer LogCopy.
+bool HasStateChanges(const TopicState& topic) {
+  return *topic.name() == kConsumerOffsetsTopic || *topic.name() == kShareStateTopic;
+}
+
+}  // namespace
 
 // The copied state of a work queue must not refer to jobs that the copy lacks. So the end offsets
 // of __share_group_state are determined before those of all other topics. The follower receives
@@ -73,10 +82,7 @@ absl::StatusOr<CopiedRecords> ReplicaCopier::ReadForCopy(const PartitionKey& key
     EVENTLOG_RETURN_IF_ERROR(partition->SealAll());
     status = read();
   }
-  // The follower needs every state change that follows its LogCopy, or else a newer LogCopy.
-  const bool has_state =
-      *topic->name() == kConsumerOffsetsTopic || *topic->name() == kShareStateTopic;
-  if (ReasonOf(status) == ErrorReason::kBelowLogStart && !has_state) {
+  if (ReasonOf(status) == ErrorReason::kBelowLogStart && !HasStateChanges(*topic)) {
     return CopiedRecords{.deleted_below = partition->log_start_offset()};
   }
   EVENTLOG_RETURN_IF_ERROR(status);
@@ -109,6 +115,7 @@ absl::StatusOr<std::vector<MissingRecords>> ReplicaCopier::BeginCopy(const LogCo
     EVENTLOG_RETURN_IF_ERROR(environment_.topic_manager->ApplyPut(topic));
   EVENTLOG_RETURN_IF_ERROR(catalog()->SkipIds(copy.catalog.next_topic_id));
   std::vector<MissingRecords> missing;
+  std::vector<MissingRecords> state_changes;
   std::vector<LogStart> log_starts;
   for (const PartitionCheckpoint& entry : copy.checkpoint.partitions) {
     const std::shared_ptr<TopicState> topic = environment_.topics->ById(entry.topic_id);
@@ -116,9 +123,12 @@ absl::StatusOr<std::vector<MissingRecords>> ReplicaCopier::BeginCopy(const LogCo
     EVENTLOG_RETURN_IF_ERROR(topic->FindPartition(entry.partition).status());
     const std::shared_ptr<Partition>& partition = topic->partition(entry.partition);
     log_starts.push_back({partition, entry.log_start_offset});
-    missing.push_back({partition, {entry.topic_id, entry.partition}, entry.end_offset});
+    (HasStateChanges(*topic) ? state_changes : missing)
+        .push_back({partition, {entry.topic_id, entry.partition}, entry.end_offset});
   }
   EVENTLOG_RETURN_IF_ERROR(SkipTo(log_starts));
+  // Copy these first, because the copy restarts if a checkpoint of the leader has deleted them.
+  missing.insert(missing.end(), state_changes.begin(), state_changes.end());
   return missing;
 }
 

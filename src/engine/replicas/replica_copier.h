@@ -68,8 +68,8 @@ class ReplicaCopier {
 
   // --- In the follower
   // Creates, alters and deletes topics to match the leader's LogCopy, and returns the offset ranges
-  // that this log lacks. The caller appends those records with Partition::AppendStored and then
-  // calls FinishCopy.
+  // that this log lacks. The caller appends those records with Partition::AppendStored, beginning
+  // with the last range, and then calls FinishCopy.
   absl::StatusOr<std::vector<MissingRecords>> BeginCopy(const LogCopy& copy) const;
   // Durably restarts each partition that ends below its new log start offset, empty, at that
   // offset.

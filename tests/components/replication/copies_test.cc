@@ -177,6 +177,38 @@ TEST_CASE("a full copy completes while the leader keeps deleting its newest reco
   CHECK(ReadTopic(&standby.log(), "queue").size() == ReadTopic(&log, "queue").size());
 }
 
+TEST_CASE("a full copy of many busy partitions completes while groups keep committing offsets",
+          "[replication]") {
+  constexpr int32_t kPartitions = 40;
+  Machines machines;
+  machines.max_write_bytes = 32 << 20;  // so that the leader keeps all entries
+  {
+    auto log = Log::Open(machines.LogOn(&machines.disks[0]));
+    REQUIRE(log->OpenTopic("queue").ok());
+    REQUIRE(log->AlterOffsets("g", {{"queue", 0, 0}}).ok());
+    REQUIRE(log->OpenTopic("wide", {.partitions = kPartitions}).ok());
+  }
+  Replica leader = machines.Open(&machines.disks[0], "a");
+  Log& log = leader.log();
+  machines.copy_bytes_per_second = 100'000'000;  // one response per step
+  Replica standby = machines.Open(&machines.disks[1], "b", "a");
+  int64_t steps = 0;
+  // Every ten steps, the commits fill a segment, which the checkpoint of DeleteRecords deletes.
+  for (; steps < 5 * kPartitions; ++steps) {
+    for (int32_t partition = 0; partition < kPartitions; ++partition) {
+      REQUIRE(log.OpenTopic("wide")->Append({.value = "a", .partition = partition}).ok());
+    }
+    REQUIRE(log.OpenTopic("queue")->Append({}).ok());
+    REQUIRE(log.AlterOffsets("g", {{"queue", 0, steps, -1, std::string(kLarge, 'x')}}).ok());
+    REQUIRE(log.OpenTopic("queue")->DeleteRecords(0, steps).ok());
+    machines.Run(leader, absl::Milliseconds(50));
+  }
+  REQUIRE(standby.lag() < absl::Seconds(2));
+  machines.Run(leader, absl::Seconds(1));
+  CHECK(EndOf(standby, "wide") == steps);
+  CHECK(standby.log().CommittedOffsets("g")->at(0).offset == steps - 1);
+}
+
 TEST_CASE("a standby that is promoted just after its full copy has records that were being moved",
           "[replication]") {
   const bool restarts = GENERATE(false, true);
