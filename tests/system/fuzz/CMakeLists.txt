@@ -74,14 +74,12 @@ target_include_directories(eventlog_fuzz PUBLIC
 target_link_libraries(eventlog_fuzz PUBLIC
   ${components} eventlog_replication eventlog_testing eventlog eventlog_compile
   eventlog_fmt eventlog_xxhash)
-add_custom_target(fuzzers)
 foreach(source IN LISTS targets)
   cmake_path(GET source STEM target)
   add_executable(fuzz_${target} ${source})
   set_target_properties(fuzz_${target} PROPERTIES OUTPUT_NAME ${target})
   target_link_libraries(fuzz_${target} PRIVATE eventlog_test_paths eventlog_fuzz)
   target_link_options(fuzz_${target} PRIVATE -fsanitize=fuzzer)
-  add_dependencies(fuzzers fuzz_${target})
 endforeach()
 
 add_executable(fuzz_corpus write_corpus.cc ${corpus})

@@ -68,13 +68,14 @@ fuzz() {
   esac
   need_base
   need clang-14 libclang-rt-14-dev
-  build_preset fuzz fuzzers fuzz_corpus
+  build_preset fuzz fuzz_corpus
   build-fuzz/fuzz/fuzz_corpus build-fuzz/corpus
   for target in "$@"; do
     [ -d "build-fuzz/corpus/$target" ] && continue
     echo "dev fuzz: unknown target $target; the targets are:" $(ls build-fuzz/corpus) >&2 && exit 2
   done
   [ $# -gt 0 ] || set -- $(ls build-fuzz/corpus)
+  build_preset fuzz "${@/#/fuzz_}"
   export ASAN_OPTIONS=${ASAN_OPTIONS:-quarantine_size_mb=8:malloc_context_size=10}
   export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1}
   if [ -z "$limit" ]; then
