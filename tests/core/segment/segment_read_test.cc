@@ -158,6 +158,27 @@ TEST_CASE("a flipped byte makes only its own batch unreadable", "[segment][promi
   }
 }
 
+TEST_CASE("a batch that is overwritten with an earlier one is corrupt",
+          "[segment][promise:damage]") {
+  SegmentFixture fixture;
+  auto batches = MakeCountedBatches(5, 2, 5);
+  const auto overwritten = GENERATE(std::size_t{2}, std::size_t{4});
+  batches[overwritten] = batches[0];
+  const int64_t position = Positions(batches)[overwritten];
+  const int64_t end = fixture.WriteFile(batches);
+  const auto segment = Segment::Adopt(&fixture.files, fixture.place, end, 10, false);
+  for (const int64_t hint : {int64_t{-1}, position}) {
+    std::vector<StoredBatch> read;
+    const absl::Status status =
+        segment->Read(2 * static_cast<int64_t>(overwritten), hint, 1, &read);
+    CHECK(read.empty());
+    CHECK(ReasonOf(status) == ErrorReason::kCorruptData);
+    CHECK_THAT(Message(status),
+               Catch::Contains(fixture.path) && Catch::Contains(std::to_string(position)));
+    CHECK(ReadSpan(segment.get(), 6, hint) == Span{6, 7});
+  }
+}
+
 TEST_CASE("Segment::Read returns the valid batches before it reports corruption", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(5, 10);

@@ -150,7 +150,10 @@ void CheckDamaged(SegmentFile* file, int64_t next_offset) {
     std::vector<StoredBatch> read;
     const absl::Status status = segment->Read(offset, -1, 1, &read);
     EVENTLOG_ASSERT(status.ok() || IsDecodeError(status) || absl::IsUnimplemented(status));
-    for (const StoredBatch& batch : read) CheckBatch(*file, batch);
+    for (const StoredBatch& batch : read) {
+      CheckBatch(*file, batch);
+      EVENTLOG_ASSERT(batch.header.last_offset() >= offset);
+    }
   }
   const auto found = segment->FindTimestamp(1, 0);
   EVENTLOG_ASSERT(found.ok() || IsDecodeError(found.status()) ||
