@@ -12,11 +12,12 @@ constexpr ViewedBatch kBatch = {nullptr, 1000, 50'000};
 
 // Returns five records with the even offsets 1000 to 1008, as compaction may leave them.
 std::string EvenRecords(bool with_headers = false) {
+  const std::vector<Header> headers = {{"trace", "7"}};
   std::string bytes;
   for (int32_t i = 0; i < 5; ++i) {
     const std::string value(static_cast<std::size_t>(i), 'v');
     ProducerRecord record = {.key = "k", .value = value};
-    if (with_headers) record.headers = {{"trace", "7"}};
+    if (with_headers) record.headers = headers;
     bytes += Encode(record, 3 * i, 2 * i);
   }
   return bytes;
