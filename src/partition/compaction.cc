@@ -168,8 +168,8 @@ bool Compaction::SegmentsStillExist() const {
 
 // Returns the end offset of the segment that was being read when the corruption was found.
 int64_t Compaction::EndOfDamage() const {
-  std::size_t damaged = superseded_.reading();
-  if (searched_) damaged = rewriter_ != nullptr ? run_.begin + rewriter_->reading() : run_.end;
+  if (!searched_) return segments_[superseded_.reading()]->next_offset();
+  const std::size_t damaged = rewriter_ != nullptr ? run_.begin + rewriter_->reading() : run_.end;
   return segments_[std::min(damaged, segments_.size() - 1)]->next_offset();
 }
 

@@ -32,8 +32,8 @@ class SupersededRecords {
   // records have been examined. The methods below may be called only after that.
   absl::StatusOr<bool> Find(int64_t max_entries);
 
-  // Returns the index in `segments` of the segment that Find is reading, which identifies the
-  // segment that caused an error.
+  // Returns the index in `segments` of the segment that caused an error in Find. May be called only
+  // after Find has failed.
   std::size_t reading() const { return opened_ < sources_.size() ? opened_ : heads_[0].source; }
 
   // CountKept and CountSuperseded return how many keyed records of a segment compaction keeps and
