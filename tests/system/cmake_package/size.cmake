@@ -23,11 +23,14 @@ if(NOT symbols MATCHES "internal::Engine::")
   message(FATAL_ERROR "the executable has no symbols of the library")
 endif()
 foreach(scope multiprocess LogTailer PartitionTailer)
-  if(NOT library_symbols MATCHES "internal::${scope}::")
-    message(FATAL_ERROR "the library has no symbols in ${scope}; update this test")
+  # Only functions of the scope count, not templates that mention it. GCC 14 puts the addresses of
+  # some std::function helpers into one section per object, which keeps them from being discarded.
+  set(definition " [tTW] eventlog::v1::internal::${scope}::[^\n]*")
+  if(NOT library_symbols MATCHES "${definition}")
+    message(FATAL_ERROR "the library has no functions in ${scope}; update this test")
   endif()
-  if(symbols MATCHES "internal::${scope}::[^\n]*")
-    message(FATAL_ERROR "the executable links ${CMAKE_MATCH_0}, but needs nothing in ${scope}")
+  if(symbols MATCHES "${definition}")
+    message(FATAL_ERROR "the executable needs nothing in ${scope}, but links${CMAKE_MATCH_0}")
   endif()
 endforeach()
 
