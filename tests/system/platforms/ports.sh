@@ -7,7 +7,6 @@ platforms=$PWD/tests/system/platforms
 configure_port() {
   need_foreign_python "$2" 3.11
   cross_configure "$1" "$2" --preset core -B "$ports/$1" -DEVENTLOG_CCACHE=OFF \
-    -DCMAKE_CXX_FLAGS_RELEASE=-DNDEBUG \
     -DEVENTLOG_PRECOMPILE=OFF -DCMAKE_PROJECT_eventlog_INCLUDE="$platforms/cross.cmake" \
     -DCatch2_DIR="$ports/libraries/usr/lib/cmake/Catch2" "${@:3}"
 }
@@ -72,7 +71,8 @@ check_imports() {
 link_macos() {
   local folder=$ports/$1-macos.14.4
   need llvm-19
-  configure_port "${folder##*/}" Darwin
+  # These programs are never run, so they need no optimization.
+  configure_port "${folder##*/}" Darwin -DCMAKE_CXX_FLAGS_RELEASE=-DNDEBUG
   build_port "$folder" selftest module eventlog_{connect,replication,streams}
   check_imports "$folder/bin/selftest" "$folder/_core.so"
 }
