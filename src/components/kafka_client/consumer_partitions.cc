@@ -26,7 +26,7 @@ std::vector<TopicPartition> PartitionsOf(const rd_kafka_topic_partition_list_t* 
   return partitions;
 }
 
-PartitionList ListOf(const std::vector<TopicPartition>& partitions) {
+PartitionList PartitionListOf(const std::vector<TopicPartition>& partitions) {
   PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(partitions.size())));
   for (const TopicPartition& each : partitions) {
     rd_kafka_topic_partition_list_add(list.get(), each.topic.c_str(), each.partition);
@@ -126,7 +126,8 @@ void KafkaConsumer::OnRebalance(rd_kafka_event_t* event) {
 void KafkaConsumer::Release() {
   has_reported_revoked_ = false;
   if (is_cooperative_) {
-    rd_kafka_error_destroy(rd_kafka_incremental_unassign(client_->get(), ListOf(revoked_).get()));
+    rd_kafka_error_destroy(
+        rd_kafka_incremental_unassign(client_->get(), PartitionListOf(revoked_).get()));
   } else {
     rd_kafka_assign(client_->get(), nullptr);
   }
@@ -139,7 +140,7 @@ void KafkaConsumer::Forget(const TopicPartition& partition) {
   std::erase_if(arrived_, [state](const Arrived& arrived) { return arrived.state == state; });
   // librdkafka would keep the partition paused when it is assigned again.
   if (state->second.paused) {
-    rd_kafka_resume_partitions(client_->get(), ListOf(std::vector{partition}).get());
+    rd_kafka_resume_partitions(client_->get(), PartitionListOf({partition}).get());
   }
   assigned_.erase(state);
 }
@@ -177,7 +178,7 @@ void KafkaConsumer::AwaitFetches() {
 absl::Status KafkaConsumer::Add(const std::vector<TopicPartition>& partitions,
                                 const OffsetSpec* from) {
   if (partitions.empty()) return absl::OkStatus();
-  const PartitionList list = ListOf(partitions);
+  const PartitionList list = PartitionListOf(partitions);
   PartitionStates added;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     PartitionState& state = added[partitions[i]];
@@ -197,7 +198,7 @@ absl::Status KafkaConsumer::Add(const std::vector<TopicPartition>& partitions,
 absl::Status KafkaConsumer::Remove(const std::vector<TopicPartition>& partitions) {
   if (partitions.empty()) return absl::OkStatus();
   rd_kafka_error_t* const error =
-      rd_kafka_incremental_unassign(client_->get(), ListOf(partitions).get());
+      rd_kafka_incremental_unassign(client_->get(), PartitionListOf(partitions).get());
   EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(error, "unassigning partitions"));
   for (const TopicPartition& partition : partitions) Forget(partition);
   return absl::OkStatus();
@@ -274,7 +275,7 @@ absl::Status KafkaConsumer::SetPaused(absl::Span<const TopicPartition> partition
   for (const TopicPartition& partition : partitions) {
     EVENTLOG_RETURN_IF_ERROR(Find(partition).status());
   }
-  const PartitionList list = ListOf(std::vector(partitions.begin(), partitions.end()));
+  const PartitionList list = PartitionListOf(std::vector(partitions.begin(), partitions.end()));
   EVENTLOG_RETURN_IF_ERROR(
       client_->StatusOf(paused ? rd_kafka_pause_partitions(client_->get(), list.get())
                                : rd_kafka_resume_partitions(client_->get(), list.get()),

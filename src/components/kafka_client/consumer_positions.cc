@@ -9,6 +9,7 @@
 #include "kafka_client/error_codes.h"
 #include "kafka_client/groups.h"
 #include "kafka_client/kafka_consumer.h"
+#include "kafka_client/retry.h"
 #include "kafka_client/topics.h"
 
 namespace eventlog::inline v1::kafka_client {
@@ -27,12 +28,16 @@ absl::Status NoGroup() {
 absl::StatusOr<int64_t> KafkaConsumer::CommittedOrReset(const TopicPartition& partition) {
   if (!has_group()) return NoGroup();
   const TopicPartitionOffset asked = {partition.topic, partition.partition};
-  const PartitionList list = ListOf({&asked, 1});
-  EVENTLOG_RETURN_IF_ERROR(
-      client_->StatusOf(rd_kafka_committed(client_->get(), list.get(), kRequestTimeoutMs),
-                        "fetching committed offsets"));
-  EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(list->elems[0].err, "fetching committed offsets"));
-  if (list->elems[0].offset >= 0) return list->elems[0].offset;
+  const auto fetch = [&]() -> absl::StatusOr<int64_t> {
+    constexpr char kCall[] = "fetching committed offsets";
+    const PartitionList list = ListOf({&asked, 1});
+    EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(
+        rd_kafka_committed(client_->get(), list.get(), kRequestTimeoutMs), kCall));
+    EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(list->elems[0].err, kCall));
+    return list->elems[0].offset;
+  };
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t committed, Retry(*client_, fetch));
+  if (committed >= 0) return committed;
   if (options_.auto_offset_reset == AutoOffsetReset::kNone) {
     return MakeError(ErrorReason::kBelowLogStart,
                      fmt::format("{}-{}: there is no committed offset to start from",
@@ -184,30 +189,28 @@ absl::Status KafkaConsumer::Commit(absl::Span<const TopicPartitionOffset> offset
     if (offset.offset >= 0) continue;
     return MakeError(ErrorReason::kBelowLogStart, "a committed offset must not be negative");
   }
-  const absl::Duration deadline = Now() + kRetryTimeout;
-  while (true) {
+  rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR_NO_ERROR;
+  const auto commit = [&] {
     const PartitionList list = ListOf(offsets);
-    rd_kafka_resp_err_t error = rd_kafka_commit(client_->get(), list.get(), /*async=*/0);
+    error = rd_kafka_commit(client_->get(), list.get(), /*async=*/0);
     for (int i = 0; i < list->cnt && error == RD_KAFKA_RESP_ERR_NO_ERROR; ++i) {
       error = list->elems[i].err;
     }
-    // The group is rebalancing. The rebalance completes even without a call of Poll, so wait and
-    // retry.
-    if (error == RD_KAFKA_RESP_ERR_REBALANCE_IN_PROGRESS && Now() < deadline) {
-      rd_kafka_poll(client_->get(), kPollIntervalMs);
-      continue;
-    }
-    if (error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) {
-      EVENTLOG_RETURN_IF_ERROR(CheckCommittedPartitionsExist(*client_, offsets));
-    }
-    return WithReason(error, client_->StatusOf(error, "committing offsets"));
+    return client_->StatusOf(error, "committing offsets");
+  };
+  // This also waits for a rebalance, which completes even without a call of Poll.
+  absl::Status committed = Retry(*client_, commit, kRetryTimeout);
+  if (error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) {
+    EVENTLOG_RETURN_IF_ERROR(CheckCommittedPartitionsExist(*client_, offsets));
   }
+  return WithReason(error, std::move(committed));
 }
 
 absl::StatusOr<std::vector<TopicPartitionOffset>> KafkaConsumer::Committed() {
   EVENTLOG_RETURN_IF_ERROR(CheckOpen());
   if (!has_group()) return NoGroup();
-  EVENTLOG_ASSIGN_OR_RETURN(auto committed, RemoteCommittedOffsets(*client_, options_.group));
+  EVENTLOG_ASSIGN_OR_RETURN(auto committed,
+                            RemoteCommittedOffsets(session_->group_client(), options_.group));
   std::erase_if(committed, [this](const TopicPartitionOffset& offset) {
     return !assigned_.contains({offset.topic, offset.partition});
   });

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "base/error.h"
-#include "eventlog/clock.h"
 #include "fmt/format.h"
 #include "kafka_client/kafka_cluster.h"
+#include "kafka_client/retry.h"
 #include "kafka_client/topics.h"
 
 namespace eventlog::inline v1::kafka_client {
@@ -50,10 +50,10 @@ GroupDescription::Member MemberOf(const rd_kafka_MemberDescription_t* remote) {
   return member;
 }
 
-// Fetches the committed offsets, without retrying. Fails with Unavailable if an open transaction is
-// committing offsets for the group.
-absl::StatusOr<std::vector<TopicPartitionOffset>> CommittedNow(const Client& client,
-                                                               const std::string& group) {
+// Fails with Unavailable while a transaction is committing offsets for the group. Kafka finishes a
+// transaction shortly after the commit call has returned.
+absl::StatusOr<std::vector<TopicPartitionOffset>> CommittedOffsetsOnce(const Client& client,
+                                                                       const std::string& group) {
   // List all partitions explicitly. Otherwise Kafka omits a partition whose first committed offset
   // is still in an open transaction.
   EVENTLOG_ASSIGN_OR_RETURN(const auto counts, CountPartitions(client));
@@ -96,22 +96,7 @@ absl::StatusOr<std::vector<TopicPartitionOffset>> CommittedNow(const Client& cli
   return offsets;
 }
 
-}  // namespace
-
-PartitionList ListOf(absl::Span<const TopicPartitionOffset> offsets) {
-  PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(offsets.size())));
-  for (const TopicPartitionOffset& offset : offsets) {
-    rd_kafka_topic_partition_t* const remote =
-        rd_kafka_topic_partition_list_add(list.get(), offset.topic.c_str(), offset.partition);
-    remote->offset = offset.offset;
-    if (offset.metadata.empty()) continue;
-    remote->metadata = strdup(offset.metadata.c_str());  // the list frees it
-    remote->metadata_size = offset.metadata.size();
-  }
-  return list;
-}
-
-absl::StatusOr<std::vector<std::string>> ListRemoteGroups(const Client& client) {
+absl::StatusOr<std::vector<std::string>> ListGroupsOnce(const Client& client) {
   constexpr char kCall[] = "listing the groups of the cluster";
   EVENTLOG_ASSIGN_OR_RETURN(const Event event,
                             CallAdmin(client, RD_KAFKA_ADMIN_OP_LISTCONSUMERGROUPS, kCall, false,
@@ -131,23 +116,7 @@ absl::StatusOr<std::vector<std::string>> ListRemoteGroups(const Client& client) 
   return names;
 }
 
-absl::StatusOr<std::vector<TopicPartitionOffset>> RemoteCommittedOffsets(const Client& client,
-                                                                         const std::string& group) {
-  const absl::Duration deadline =
-      Clock::System()->Monotonic() + absl::Milliseconds(kRequestTimeoutMs);
-  while (true) {
-    auto offsets = CommittedNow(client, group);
-    // Retry on Unavailable. Kafka finishes a transaction shortly after the commit call has
-    // returned, and the offsets are unavailable until then.
-    if (!absl::IsUnavailable(offsets.status()) || Clock::System()->Monotonic() >= deadline) {
-      return offsets;
-    }
-    rd_kafka_poll(client.get(), kPollIntervalMs);
-  }
-}
-
-absl::StatusOr<GroupDescription> DescribeRemoteGroup(const Client& client,
-                                                     const std::string& group) {
+absl::StatusOr<GroupDescription> DescribeGroupOnce(const Client& client, const std::string& group) {
   const std::string call = fmt::format("describing group {} in the cluster", group);
   EVENTLOG_ASSIGN_OR_RETURN(const Event event,
                             CallAdmin(client, RD_KAFKA_ADMIN_OP_DESCRIBECONSUMERGROUPS, call, false,
@@ -172,7 +141,7 @@ absl::StatusOr<GroupDescription> DescribeRemoteGroup(const Client& client,
       description.members.push_back(MemberOf(rd_kafka_ConsumerGroupDescription_member(found, i)));
     }
   }
-  EVENTLOG_ASSIGN_OR_RETURN(const auto committed, RemoteCommittedOffsets(client, group));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto committed, CommittedOffsetsOnce(client, group));
   if (committed.empty() && description.members.empty()) return UnknownGroup(group);
   for (const TopicPartitionOffset& offset : committed) {
     const auto now = WatermarksOf(client, {offset.topic, offset.partition});
@@ -182,27 +151,8 @@ absl::StatusOr<GroupDescription> DescribeRemoteGroup(const Client& client,
   return description;
 }
 
-absl::Status CheckRemoteCommit(const TopicPartitionOffset& offset) {
-  if (offset.offset < 0) {
-    return internal::MakeError(ErrorReason::kBelowLogStart,
-                               "a committed offset must not be negative");
-  }
-  if (offset.partition >= 0) return absl::OkStatus();
-  return internal::MakeError(ErrorReason::kInvalidOption,
-                             "the partition of a committed offset must not be negative");
-}
-
-absl::Status CheckCommittedPartitionsExist(const Client& client,
-                                           absl::Span<const TopicPartitionOffset> offsets) {
-  std::vector<TopicPartition> partitions;
-  for (const auto& offset : offsets) partitions.push_back({offset.topic, offset.partition});
-  return CheckPartitionsExist(client, partitions);
-}
-
-absl::Status AlterRemoteOffsets(const Client& client, const std::string& group,
-                                absl::Span<const TopicPartitionOffset> offsets) {
-  if (offsets.empty()) return absl::OkStatus();
-  for (const auto& offset : offsets) EVENTLOG_RETURN_IF_ERROR(CheckRemoteCommit(offset));
+absl::Status AlterOffsetsOnce(const Client& client, const std::string& group,
+                              absl::Span<const TopicPartitionOffset> offsets) {
   const PartitionList list = ListOf(offsets);
   const Owned<rd_kafka_AlterConsumerGroupOffsets_t, rd_kafka_AlterConsumerGroupOffsets_destroy>
       wanted(rd_kafka_AlterConsumerGroupOffsets_new(group.c_str(), list.get()));
@@ -228,7 +178,7 @@ absl::Status AlterRemoteOffsets(const Client& client, const std::string& group,
   return absl::OkStatus();
 }
 
-absl::Status DeleteRemoteGroup(const Client& client, const std::string& group) {
+absl::Status DeleteGroupOnce(const Client& client, const std::string& group) {
   const Owned<rd_kafka_DeleteGroup_t, rd_kafka_DeleteGroup_destroy> unwanted(
       rd_kafka_DeleteGroup_new(group.c_str()));
   const std::string call = fmt::format("deleting group {} in the cluster", group);
@@ -242,6 +192,67 @@ absl::Status DeleteRemoteGroup(const Client& client, const std::string& group) {
   const auto* const results =
       rd_kafka_DeleteGroups_result_groups(rd_kafka_event_DeleteGroups_result(event.get()), &count);
   return GroupError(ResultOf(client, results[0], call), results[0], group);
+}
+
+}  // namespace
+
+PartitionList ListOf(absl::Span<const TopicPartitionOffset> offsets) {
+  PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(offsets.size())));
+  for (const TopicPartitionOffset& offset : offsets) {
+    rd_kafka_topic_partition_t* const remote =
+        rd_kafka_topic_partition_list_add(list.get(), offset.topic.c_str(), offset.partition);
+    remote->offset = offset.offset;
+    if (offset.metadata.empty()) continue;
+    remote->metadata = strdup(offset.metadata.c_str());  // the list frees it
+    remote->metadata_size = offset.metadata.size();
+  }
+  return list;
+}
+
+absl::StatusOr<std::vector<std::string>> ListRemoteGroups(const Client& client) {
+  return Retry(client, [&] { return ListGroupsOnce(client); });
+}
+
+absl::StatusOr<std::vector<TopicPartitionOffset>> RemoteCommittedOffsets(GroupClient* client,
+                                                                         const std::string& group) {
+  return client->Call(group,
+                      [&](const Client& current) { return CommittedOffsetsOnce(current, group); });
+}
+
+absl::StatusOr<GroupDescription> DescribeRemoteGroup(GroupClient* client,
+                                                     const std::string& group) {
+  return client->Call(group,
+                      [&](const Client& current) { return DescribeGroupOnce(current, group); });
+}
+
+absl::Status AlterRemoteOffsets(GroupClient* client, const std::string& group,
+                                absl::Span<const TopicPartitionOffset> offsets) {
+  if (offsets.empty()) return absl::OkStatus();
+  for (const auto& offset : offsets) EVENTLOG_RETURN_IF_ERROR(CheckRemoteCommit(offset));
+  return client->Call(
+      group, [&](const Client& current) { return AlterOffsetsOnce(current, group, offsets); });
+}
+
+absl::Status DeleteRemoteGroup(GroupClient* client, const std::string& group) {
+  return client->Call(group,
+                      [&](const Client& current) { return DeleteGroupOnce(current, group); });
+}
+
+absl::Status CheckRemoteCommit(const TopicPartitionOffset& offset) {
+  if (offset.offset < 0) {
+    return internal::MakeError(ErrorReason::kBelowLogStart,
+                               "a committed offset must not be negative");
+  }
+  if (offset.partition >= 0) return absl::OkStatus();
+  return internal::MakeError(ErrorReason::kInvalidOption,
+                             "the partition of a committed offset must not be negative");
+}
+
+absl::Status CheckCommittedPartitionsExist(const Client& client,
+                                           absl::Span<const TopicPartitionOffset> offsets) {
+  std::vector<TopicPartition> partitions;
+  for (const auto& offset : offsets) partitions.push_back({offset.topic, offset.partition});
+  return CheckPartitionsExist(client, partitions);
 }
 
 }  // namespace eventlog::inline v1::kafka_client

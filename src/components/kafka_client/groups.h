@@ -10,6 +10,7 @@
 #include "eventlog/log.h"
 #include "kafka_client/admin_request.h"
 #include "kafka_client/client.h"
+#include "kafka_client/group_client.h"
 
 namespace eventlog::inline v1::kafka_client {
 
@@ -18,13 +19,12 @@ PartitionList ListOf(absl::Span<const TopicPartitionOffset> offsets);
 
 absl::StatusOr<std::vector<std::string>> ListRemoteGroups(const Client& client);
 // Returns the committed offsets, sorted by topic and partition. Empty if the group has none.
-absl::StatusOr<std::vector<TopicPartitionOffset>> RemoteCommittedOffsets(const Client& client,
+absl::StatusOr<std::vector<TopicPartitionOffset>> RemoteCommittedOffsets(GroupClient* client,
                                                                          const std::string& group);
-absl::StatusOr<GroupDescription> DescribeRemoteGroup(const Client& client,
-                                                     const std::string& group);
-absl::Status AlterRemoteOffsets(const Client& client, const std::string& group,
+absl::StatusOr<GroupDescription> DescribeRemoteGroup(GroupClient* client, const std::string& group);
+absl::Status AlterRemoteOffsets(GroupClient* client, const std::string& group,
                                 absl::Span<const TopicPartitionOffset> offsets);
-absl::Status DeleteRemoteGroup(const Client& client, const std::string& group);
+absl::Status DeleteRemoteGroup(GroupClient* client, const std::string& group);
 
 // Rejects a negative offset or partition, as a local log does.
 absl::Status CheckRemoteCommit(const TopicPartitionOffset& offset);

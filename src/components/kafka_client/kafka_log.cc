@@ -171,26 +171,26 @@ absl::StatusOr<std::vector<TopicPartitionOffset>> KafkaLog::CommittedOffsets(
     std::string_view group) {
   const SessionCall call(session_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  return RemoteCommittedOffsets(session_->client(), std::string(group));
+  return RemoteCommittedOffsets(session_->group_client(), std::string(group));
 }
 
 absl::StatusOr<GroupDescription> KafkaLog::DescribeGroup(std::string_view group) {
   const SessionCall call(session_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  return DescribeRemoteGroup(session_->client(), std::string(group));
+  return DescribeRemoteGroup(session_->group_client(), std::string(group));
 }
 
 absl::Status KafkaLog::AlterOffsets(std::string_view group,
                                     absl::Span<const TopicPartitionOffset> offsets) {
   const SessionCall call(session_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  return AlterRemoteOffsets(session_->client(), std::string(group), offsets);
+  return AlterRemoteOffsets(session_->group_client(), std::string(group), offsets);
 }
 
 absl::Status KafkaLog::DeleteGroup(std::string_view group) {
   const SessionCall call(session_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  return DeleteRemoteGroup(session_->client(), std::string(group));
+  return DeleteRemoteGroup(session_->group_client(), std::string(group));
 }
 
 absl::Status KafkaLog::RunMaintenance() {  // a cluster runs its own maintenance

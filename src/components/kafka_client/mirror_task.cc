@@ -34,6 +34,7 @@ MirrorTask::MirrorTask(Log& log, KafkaMirrorOptions options, std::shared_ptr<Mir
       options_(std::move(options)),
       id_(PositionsTopicName(options_.name)),
       groups_(std::move(groups)),
+      group_client_(options_.kafka),
       retention_(std::move(retention)),
       skipped_(std::move(skipped)) {}
 
@@ -296,7 +297,7 @@ std::vector<MirroredGroups::Move> MirrorTask::FindMoves(bool now) {
   retention_->Refresh(positions_);
   const bool all = Now() - last_refresh_ >= kOffsetRefreshInterval;
   if (all) last_refresh_ = Now();
-  return groups_->FindMoves(producer_->client(), positions_, all);
+  return groups_->FindMoves(&group_client_, positions_, all);
 }
 
 absl::Status MirrorTask::BeginWith(std::vector<MirroredGroups::Move>* moves) {

@@ -26,6 +26,7 @@
 #include "eventlog/clock.h"
 #include "eventlog/connector.h"
 #include "eventlog/kafka_mirror.h"
+#include "kafka_client/group_client.h"
 #include "kafka_client/mirrored_groups.h"
 #include "kafka_client/mirrored_topic.h"
 #include "kafka_client/positions.h"
@@ -99,6 +100,7 @@ class MirrorTask final : public SinkTask {
   const KafkaMirrorOptions options_;
   const std::string id_;  // the transactional ID, and the name of the positions topic
   const std::shared_ptr<MirroredGroups> groups_;
+  GroupClient group_client_;
   const std::shared_ptr<RetentionWatch> retention_;
   const std::shared_ptr<SkippedTopics> skipped_;
   std::atomic<bool> is_ending_ = false;

@@ -39,7 +39,7 @@ std::vector<std::string> MirroredGroups::Names() const {
   return all;
 }
 
-std::vector<MirroredGroups::Move> MirroredGroups::FindMoves(const Client& client,
+std::vector<MirroredGroups::Move> MirroredGroups::FindMoves(GroupClient* client,
                                                             const Positions& positions, bool all) {
   std::vector<Move> moves;
   std::map<std::string, std::string> skipped;
@@ -56,7 +56,7 @@ std::vector<MirroredGroups::Move> MirroredGroups::FindMoves(const Client& client
   return moves;
 }
 
-absl::StatusOr<MirroredGroups::Move> MirroredGroups::FindMove(const Client& client,
+absl::StatusOr<MirroredGroups::Move> MirroredGroups::FindMove(GroupClient* client,
                                                               const Positions& positions, bool all,
                                                               const std::string& group) const {
   EVENTLOG_ASSIGN_OR_RETURN(auto committed, log_->CommittedOffsets(group));

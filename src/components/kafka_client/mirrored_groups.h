@@ -13,7 +13,7 @@
 #include "base/mutex.h"
 #include "connect/shared_log.h"
 #include "eventlog/record.h"
-#include "kafka_client/client.h"
+#include "kafka_client/group_client.h"
 #include "kafka_client/positions.h"
 
 namespace eventlog::inline v1::kafka_client {
@@ -33,7 +33,7 @@ class MirroredGroups {
 
   // Returns the group offsets that must be committed to the cluster. With `all`, also returns
   // unchanged offsets. Recommitting them keeps Kafka from expiring the offsets of inactive groups.
-  std::vector<Move> FindMoves(const Client& client, const Positions& positions, bool all);
+  std::vector<Move> FindMoves(GroupClient* client, const Positions& positions, bool all);
   // Records that the offsets of `group` cannot be committed to the cluster now, and why.
   void Skip(const std::string& group, std::string_view why);
   // Returns the lowest offset in `partition` that the mirror may still have to translate for any
@@ -45,7 +45,7 @@ class MirroredGroups {
 
  private:
   std::vector<std::string> Names() const;
-  absl::StatusOr<Move> FindMove(const Client& client, const Positions& positions, bool all,
+  absl::StatusOr<Move> FindMove(GroupClient* client, const Positions& positions, bool all,
                                 const std::string& group) const;
 
   mutable internal::SharedLog log_;

@@ -28,6 +28,7 @@ absl::StatusOr<std::shared_ptr<Session>> Session::Open(const KafkaClientOptions&
   // metadata requests can create topics automatically.
   EVENTLOG_ASSIGN_OR_RETURN(session->client_, Client::Open(RD_KAFKA_CONSUMER, options, {}));
   EVENTLOG_ASSIGN_OR_RETURN(session->cluster_id_, session->client_.AwaitClusterId());
+  session->group_client_ = std::make_unique<GroupClient>(options);
   // Open the transactional writer now rather than at the first Write, because opening it ends any
   // transaction that a killed process with the same name left open. Such a transaction would
   // otherwise make group offsets unreadable for a minute.
@@ -43,6 +44,7 @@ Session::~Session() {
   // Leak the clients: their threads belong to the parent process and cannot be joined.
   new auto(std::move(senders_));
   static_cast<void>(writer_.release());
+  static_cast<void>(group_client_.release());
   new Client(std::move(client_));
 }
 

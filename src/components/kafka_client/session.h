@@ -21,6 +21,7 @@
 #include "eventlog/kafka_client.h"
 #include "eventlog/options.h"
 #include "kafka_client/client.h"
+#include "kafka_client/group_client.h"
 #include "kafka_client/sender.h"
 #include "kafka_client/writer.h"
 
@@ -37,7 +38,8 @@ class Session {
   const KafkaClientOptions& options() const { return options_; }
   const std::string& name() const { return name_; }
   const std::string& cluster_id() const { return cluster_id_; }
-  const Client& client() const { return client_; }  // for admin and metadata requests
+  const Client& client() const { return client_; }             // for admin and metadata requests
+  GroupClient* group_client() { return group_client_.get(); }  // for requests to a coordinator
   // Returns the sender for topics with this batch size limit. It lives as long as the session.
   absl::StatusOr<Sender*> SenderFor(int64_t max_message_bytes);
   Writer* writer() { return writer_.get(); }
@@ -71,6 +73,7 @@ class Session {
   std::string name_;
   std::string cluster_id_;
   Client client_;
+  std::unique_ptr<GroupClient> group_client_;
   std::unique_ptr<Writer> writer_;
   internal::Mutex senders_mutex_;
   // One sender per batch size limit. Kafka has a limit for each topic, but a librdkafka client has

@@ -13,6 +13,7 @@
 #include "fmt/format.h"
 #include "kafka_client/admin_request.h"
 #include "kafka_client/kafka_cluster.h"
+#include "kafka_client/retry.h"
 
 namespace eventlog::inline v1::kafka_client {
 namespace {
@@ -101,8 +102,8 @@ absl::Status SetConfigs(const Client& client, const std::string& name, const Con
 }
 
 // Describes a topic in the cluster. Configs that are not listed in kShared are taken from `base`.
-absl::StatusOr<RemoteTopic> Describe(const Client& client, const std::string& name,
-                                     TopicConfig base) {
+absl::StatusOr<RemoteTopic> DescribeOnce(const Client& client, const std::string& name,
+                                         TopicConfig base) {
   const Owned<rd_kafka_topic_t, rd_kafka_topic_destroy> topic(
       rd_kafka_topic_new(client.get(), name.c_str(), nullptr));
   const rd_kafka_metadata_t* answer = nullptr;
@@ -124,6 +125,47 @@ absl::StatusOr<RemoteTopic> Describe(const Client& client, const std::string& na
     remote.max_message_bytes = int64_t{1} << 30;  // leave the size check to the cluster
   }
   return remote;
+}
+
+absl::StatusOr<RemoteTopic> Describe(const Client& client, const std::string& name,
+                                     const TopicConfig& base) {
+  return Retry(client, [&] { return DescribeOnce(client, name, base); });
+}
+
+absl::Status DeleteRecordsOnce(const Client& client, const TopicPartition& partition,
+                               int64_t offset) {
+  const PartitionList list(rd_kafka_topic_partition_list_new(1));
+  rd_kafka_topic_partition_list_add(list.get(), partition.topic.c_str(), partition.partition)
+      ->offset = offset;
+  const Owned<rd_kafka_DeleteRecords_t, rd_kafka_DeleteRecords_destroy> unwanted(
+      rd_kafka_DeleteRecords_new(list.get()));
+  const std::string call =
+      fmt::format("deleting records of {}-{}", partition.topic, partition.partition);
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const Event event, CallAdmin(client, RD_KAFKA_ADMIN_OP_DELETERECORDS, call, false,
+                                   [&](const auto* options, auto* queue) {
+                                     rd_kafka_DeleteRecords_t* one = unwanted.get();
+                                     rd_kafka_DeleteRecords(client.get(), &one, 1, options, queue);
+                                   }));
+  const auto* const results =
+      rd_kafka_DeleteRecords_result_offsets(rd_kafka_event_DeleteRecords_result(event.get()));
+  return client.StatusOf(results->elems[0].err, call);
+}
+
+// Returns the offset of the first record at or after `timestamp`, or a negative number if there is
+// none. RD_KAFKA_OFFSET_BEGINNING and RD_KAFKA_OFFSET_END select the watermarks.
+absl::StatusOr<int64_t> ListOffset(const Client& client, const TopicPartition& partition,
+                                   int64_t timestamp, std::string_view call) {
+  return Retry(client, [&]() -> absl::StatusOr<int64_t> {
+    const PartitionList list(rd_kafka_topic_partition_list_new(1));
+    rd_kafka_topic_partition_t* const asked =
+        rd_kafka_topic_partition_list_add(list.get(), partition.topic.c_str(), partition.partition);
+    asked->offset = timestamp;
+    EVENTLOG_RETURN_IF_ERROR(client.StatusOf(
+        rd_kafka_offsets_for_times(client.get(), list.get(), kRequestTimeoutMs), call));
+    EVENTLOG_RETURN_IF_ERROR(client.StatusOf(asked->err, call));
+    return asked->offset;
+  });
 }
 
 }  // namespace
@@ -196,32 +238,19 @@ absl::Status DeleteRemoteTopic(const Client& client, const std::string& name) {
 absl::Status DeleteRemoteRecords(const Client& client, const TopicPartition& partition,
                                  int64_t offset) {
   EVENTLOG_RETURN_IF_ERROR(Resolve(client, partition, OffsetSpec::At(offset)).status());
-  const PartitionList list(rd_kafka_topic_partition_list_new(1));
-  rd_kafka_topic_partition_list_add(list.get(), partition.topic.c_str(), partition.partition)
-      ->offset = offset;
-  const Owned<rd_kafka_DeleteRecords_t, rd_kafka_DeleteRecords_destroy> unwanted(
-      rd_kafka_DeleteRecords_new(list.get()));
-  const std::string call =
-      fmt::format("deleting records of {}-{}", partition.topic, partition.partition);
-  EVENTLOG_ASSIGN_OR_RETURN(
-      const Event event, CallAdmin(client, RD_KAFKA_ADMIN_OP_DELETERECORDS, call, false,
-                                   [&](const auto* options, auto* queue) {
-                                     rd_kafka_DeleteRecords_t* one = unwanted.get();
-                                     rd_kafka_DeleteRecords(client.get(), &one, 1, options, queue);
-                                   }));
-  const auto* const results =
-      rd_kafka_DeleteRecords_result_offsets(rd_kafka_event_DeleteRecords_result(event.get()));
-  return client.StatusOf(results->elems[0].err, call);
+  return Retry(client, [&] { return DeleteRecordsOnce(client, partition, offset); });
 }
 
 absl::StatusOr<Watermarks> WatermarksOf(const Client& client, const TopicPartition& partition) {
+  const std::string call = fmt::format("fetching the watermarks of {}-{} from the cluster",
+                                       partition.topic, partition.partition);
+  // rd_kafka_query_watermark_offsets is not used: if only one of its two requests fails, it can
+  // report an empty partition instead of the error.
   Watermarks found;
-  EVENTLOG_RETURN_IF_ERROR(
-      client.StatusOf(rd_kafka_query_watermark_offsets(client.get(), partition.topic.c_str(),
-                                                       partition.partition, &found.log_start_offset,
-                                                       &found.high_watermark, kRequestTimeoutMs),
-                      fmt::format("fetching the watermarks of {}-{} from the cluster",
-                                  partition.topic, partition.partition)));
+  EVENTLOG_ASSIGN_OR_RETURN(found.log_start_offset,
+                            ListOffset(client, partition, RD_KAFKA_OFFSET_BEGINNING, call));
+  EVENTLOG_ASSIGN_OR_RETURN(found.high_watermark,
+                            ListOffset(client, partition, RD_KAFKA_OFFSET_END, call));
   found.last_stable_offset = found.high_watermark;
   found.log_end_offset = found.high_watermark;
   return found;
@@ -249,15 +278,10 @@ absl::StatusOr<int64_t> Resolve(const Client& client, const TopicPartition& part
           is_below ? now.log_start_offset : now.high_watermark);
     }
     case Kind::kForTimestamp: {
-      const PartitionList list(rd_kafka_topic_partition_list_new(1));
-      rd_kafka_topic_partition_t* const asked = rd_kafka_topic_partition_list_add(
-          list.get(), partition.topic.c_str(), partition.partition);
-      asked->offset = value;
-      EVENTLOG_RETURN_IF_ERROR(
-          client.StatusOf(rd_kafka_offsets_for_times(client.get(), list.get(), kRequestTimeoutMs),
-                          fmt::format("looking up a timestamp in {}-{} in the cluster",
-                                      partition.topic, partition.partition)));
-      return asked->offset >= 0 ? asked->offset : now.high_watermark;
+      const std::string call = fmt::format("looking up a timestamp in {}-{} in the cluster",
+                                           partition.topic, partition.partition);
+      EVENTLOG_ASSIGN_OR_RETURN(const int64_t offset, ListOffset(client, partition, value, call));
+      return offset >= 0 ? offset : now.high_watermark;
     }
     case Kind::kLatest:
     case Kind::kCommitted:

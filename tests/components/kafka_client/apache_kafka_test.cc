@@ -77,7 +77,8 @@ void Compare(const std::string& directory, const KafkaClientOptions& options) {
   Log log = *Log::Open({.directory = directory});
   const auto client = *kafka_client::Client::Open(RD_KAFKA_PRODUCER, options, {});
   const auto committed = *log.CommittedOffsets("billing");
-  const auto remote_committed = *kafka_client::RemoteCommittedOffsets(client, "billing");
+  kafka_client::GroupClient groups(options);
+  const auto remote_committed = *kafka_client::RemoteCommittedOffsets(&groups, "billing");
   std::size_t count = 0;
   for (int32_t partition = 0; partition < kPartitions; ++partition) {
     const std::vector<std::string> local = ReadLocal(log, partition);

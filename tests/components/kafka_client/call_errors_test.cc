@@ -1,5 +1,6 @@
 // Every call of a Log from OpenKafka, after Close and while the cluster rejects its requests.
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -12,7 +13,7 @@ namespace eventlog::test {
 namespace {
 
 struct ClusterHandles {
-  ClusterHandles() {
+  explicit ClusterHandles(int32_t brokers = 1) : started(*TestBroker::Start({}, {}, brokers)) {
     for (int i = 0; i < 3; ++i) broker.Append("t", {.value = "v"});
     REQUIRE(broker.log().AlterOffsets("g", offsets).ok());
     log = *OpenKafka(options, "test");
@@ -24,7 +25,8 @@ struct ClusterHandles {
 
   const std::vector<TopicPartition> all = {{"t", 0}};
   const std::vector<TopicPartitionOffset> offsets = {{"t", 0, 1}};
-  TestBroker broker;
+  const std::unique_ptr<TestBroker> started;
+  TestBroker& broker = *started;
   const KafkaClientOptions options = {.bootstrap_servers = broker.address()};
   Log log;
   Topic topic;
@@ -100,6 +102,53 @@ TEST_CASE("a call whose request the cluster rejects returns the cluster's error"
       CHECK_THAT(call.run(handles).ToString(), Catch::Contains("Cluster authorization failed"));
       handles.broker.Heal();
     }
+  }
+}
+
+// The errors of a broker that is starting, or whose leaders or coordinators are being moved.
+std::vector<std::string> TransientErrorsOf(const std::string& api) {
+  if (api == "Metadata") return {"LEADER_NOT_AVAILABLE"};
+  if (api == "FindCoordinator") return {"COORDINATOR_NOT_AVAILABLE"};
+  if (api == "ListGroups") return {"COORDINATOR_LOAD_IN_PROGRESS"};
+  if (api == "Produce" || api == "ListOffsets" || api == "DeleteRecords") {
+    return {"NOT_LEADER_OR_FOLLOWER"};
+  }
+  if (api.ends_with("Topics") || api.ends_with("Configs") || api == "CreatePartitions") return {};
+  return {"NOT_COORDINATOR", "COORDINATOR_LOAD_IN_PROGRESS"};
+}
+
+TEST_CASE("a call is retried while the cluster has no leader or coordinator for it") {
+  for (const ClusterCall& call : ClusterCalls()) {
+    for (const std::string& api : call.apis) {
+      for (const std::string& error : TransientErrorsOf(api)) {
+        ClusterHandles handles;
+        // librdkafka itself retries some requests twice.
+        handles.broker.Inject({.api = api, .times = 3, .error = error});
+        const absl::Status status = call.run(handles);
+        CAPTURE(call.code, api, error, status);
+        CHECK(status.ok());
+      }
+    }
+  }
+}
+
+TEST_CASE("a call finds a leader or coordinator that has moved to another broker") {
+  for (const ClusterCall& call : ClusterCalls()) {
+    if (call.apis.empty()) continue;
+    ClusterHandles handles(/*brokers=*/2);
+    // Make the clients cache the first broker.
+    REQUIRE(handles.log.Write(handles.batch).ok());
+    REQUIRE(handles.topic.Append({.value = "v"}).ok());
+    REQUIRE(handles.topic.GetWatermarks(0).ok());
+    REQUIRE(handles.consumer.Lag().ok());
+    for (const char* const group : {"g", "h"}) {
+      REQUIRE(handles.log.DescribeGroup(group).ok());
+      handles.broker.MoveCoordinator(group, 2);
+    }
+    handles.broker.MoveLeader("t", 0, 2);
+    const absl::Status status = call.run(handles);
+    CAPTURE(call.code, status);
+    CHECK(status.ok());
   }
 }
 

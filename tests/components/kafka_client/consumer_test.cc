@@ -22,8 +22,8 @@ struct TwoPartitions {
     REQUIRE(topic.Append({.value = value, .partition = value[0] - 'a'}).ok());
   }
   void Commit(const TopicPartition& partition, int64_t offset) {
-    REQUIRE(
-        log.AlterOffsets(group, {TopicPartitionOffset{name, partition.partition, offset}}).ok());
+    REQUIRE(log.AlterOffsets(group, {TopicPartitionOffset{name, partition.partition, offset}}) ==
+            absl::OkStatus());
   }
   Consumer NewGroupConsumer(AutoOffsetReset reset, bool subscribes) {
     ConsumerOptions options = {.group = group, .auto_offset_reset = reset};

@@ -193,6 +193,22 @@ TEST_CASE("a mirrored consumer group resumes in the Kafka cluster at its first u
   }
 }
 
+TEST_CASE("a consumer group is still mirrored after its coordinator has moved") {
+  Log log = *Log::Open({.memory = true});
+  const auto cluster = *TestBroker::Start({}, {}, /*brokers=*/2);
+  AppendOrders(log, 100);
+  KafkaMirror mirror = *KafkaMirror::Start(log, {.kafka = {.bootstrap_servers = cluster->address()},
+                                                 .name = "shop",
+                                                 .topics = {"*"},
+                                                 .groups = {"billing"}});
+  for (const int32_t coordinator : {1, 2}) {
+    cluster->MoveCoordinator("billing", coordinator);
+    REQUIRE(log.AlterOffsets("billing", {TopicPartitionOffset{"orders", 0, coordinator}}).ok());
+    CatchUp(mirror);
+    CHECK(NextOf(cluster->log(), "billing") == std::to_string(coordinator));
+  }
+}
+
 TEST_CASE("the group pattern * mirrors all groups except work queues and the mirror's own") {
   Log log = *Log::Open({.memory = true});
   const Cluster cluster;
