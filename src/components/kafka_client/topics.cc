@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/numbers.h"
 #include "base/error.h"
 #include "client/offset_spec.h"
@@ -82,6 +83,7 @@ absl::StatusOr<TopicConfig> WithRemoteConfigs(const TopicConfig& config,
 // must also include the existing ones.
 absl::Status SetConfigs(const Client& client, const std::string& name, const Configs& configs) {
   EVENTLOG_ASSIGN_OR_RETURN(auto all, DescribeTopicConfigs(client, name, /*only_set=*/true));
+  all.erase("max.compaction.lag.ms");  // `configs` omits it if it is unlimited
   for (const auto& [key, value] : configs) all[key] = value;
   const Owned<rd_kafka_ConfigResource_t, rd_kafka_ConfigResource_destroy> resource(
       rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, name.c_str()));
@@ -130,6 +132,14 @@ absl::StatusOr<RemoteTopic> DescribeOnce(const Client& client, const std::string
 absl::StatusOr<RemoteTopic> Describe(const Client& client, const std::string& name,
                                      const TopicConfig& base) {
   return Retry(client, [&] { return DescribeOnce(client, name, base); });
+}
+
+// Waits while `is_stale` returns true. Kafka's controller acknowledges a change before the brokers
+// have applied it, so the next call could otherwise see the old topic, and undo the change. A
+// timeout is not an error, because the change has been made.
+void AwaitChange(const Client& client, absl::FunctionRef<bool()> is_stale) {
+  const auto check = [&] { return is_stale() ? absl::UnavailableError("") : absl::OkStatus(); };
+  Retry(client, check).IgnoreError();
 }
 
 absl::Status DeleteRecordsOnce(const Client& client, const TopicPartition& partition,
@@ -212,10 +222,20 @@ absl::Status AlterRemoteTopic(const Client& client, const std::string& name,
                             internal::AlteredConfig(remote.config, options));
   if (altered.partitions != remote.config.partitions) {
     EVENTLOG_RETURN_IF_ERROR(AddPartitions(client, name, altered.partitions));
+    AwaitChange(client, [&] {
+      const auto now = DescribeRemoteTopic(client, name);
+      return now.ok() && now->config.partitions < altered.partitions;
+    });
   }
   const Configs configs = SharedConfigs(altered);
-  if (configs == SharedConfigs(remote.config)) return absl::OkStatus();
-  return SetConfigs(client, name, configs);
+  const Configs before = SharedConfigs(remote.config);
+  if (configs == before) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(SetConfigs(client, name, configs));
+  AwaitChange(client, [&] {
+    const auto now = DescribeRemoteTopic(client, name);
+    return now.ok() && SharedConfigs(now->config) == before;
+  });
+  return absl::OkStatus();
 }
 
 absl::Status DeleteRemoteTopic(const Client& client, const std::string& name) {
@@ -232,7 +252,12 @@ absl::Status DeleteRemoteTopic(const Client& client, const std::string& name) {
   const auto* const results =
       rd_kafka_DeleteTopics_result_topics(rd_kafka_event_DeleteTopics_result(event.get()), &count);
   const absl::Status deleted = ResultOf(client, results[0], call);
-  return absl::IsNotFound(deleted) ? UnknownTopic(name) : deleted;
+  EVENTLOG_RETURN_IF_ERROR(absl::IsNotFound(deleted) ? UnknownTopic(name) : deleted);
+  AwaitChange(client, [&] {
+    const auto counts = CountPartitions(client);
+    return counts.ok() && counts->contains(name);
+  });
+  return absl::OkStatus();
 }
 
 absl::Status DeleteRemoteRecords(const Client& client, const TopicPartition& partition,

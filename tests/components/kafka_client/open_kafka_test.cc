@@ -351,6 +351,26 @@ TEST_CASE("topics in a cluster can be created, described, altered and deleted", 
   CHECK(absl::IsInvalidArgument(compacted.Append({.value = "no key"}).status()));
 }
 
+// Apache Kafka's controller acknowledges a change before the brokers have applied it.
+TEST_CASE("a change of a topic in a cluster is visible when the call returns", "[as-kafka]") {
+  const Cluster cluster;
+  Log log = cluster.Open();
+  const std::string name = cluster.Unique("prices");
+  for (int round = 0; round < 10; ++round) {
+    CAPTURE(round);
+    REQUIRE(log.CreateTopic(name, {.cleanup_policy = CleanupPolicy::kCompact}).ok());
+    REQUIRE(log.AlterTopic(name, {.partitions = 2}).ok());
+    CHECK(log.OpenTopic(name)->partitions() == 2);
+    for (const char* const lag : {"3600000", "7200000", "-1"}) {
+      const TopicOptions options = {.configs = {{"max.compaction.lag.ms", lag}}};
+      REQUIRE(log.AlterTopic(name, options).ok());
+      CHECK(log.OpenTopic(name, options).status() == absl::OkStatus());
+    }
+    REQUIRE(log.DeleteTopic(name).ok());
+    CHECK(ReasonOf(log.DescribeTopic(name).status()) == ErrorReason::kUnknownTopic);
+  }
+}
+
 TEST_CASE("features that Kafka lacks fail with Unimplemented and are named in the error",
           "[as-kafka]") {
   const Cluster cluster;
