@@ -31,7 +31,7 @@ class GroupClient {
   // failing.
   template <typename Request>
   std::invoke_result_t<Request, const Client&> Call(const std::string& group,
-                                                    const Request& request) {
+                                                    const Request& request) EVENTLOG_LOCKS(mutex_) {
     const absl::Duration deadline = Clock::System()->Monotonic() + kRetryPeriod;
     while (true) {
       EVENTLOG_ASSIGN_OR_RETURN(const std::shared_ptr<const Client> client, Connect(group));
