@@ -122,7 +122,7 @@ TEST_CASE("a guest keeps a job that the owner has delivered just before it close
   std::future<absl::Status> closed;
   // Keeps the polling thread from reading the response while the owner sends it and closes.
   const Interruptible delay([&] {
-    if (closed.valid()) return false;
+    if (!no_delivery.has_value()) return false;
     no_delivery.reset();
     CHECK(Eventually([&] { return Must(jobs.Count()).running == 1; }));
     closed = std::async(std::launch::async, [&] { return owner.Close(); });
