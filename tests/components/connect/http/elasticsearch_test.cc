@@ -60,6 +60,11 @@ class MockIndex {
     const std::lock_guard lock(mutex_);
     return documents;
   }
+  // Safe while the server is handling requests.
+  void SetVersion(const std::string& id, int64_t version) {
+    const std::lock_guard lock(mutex_);
+    documents[id].first = version;
+  }
 
   std::map<std::string, std::pair<int64_t, json>> documents;  // versions and documents
   std::vector<std::string> indexes;                           // one for each document that was sent
@@ -157,9 +162,9 @@ TEST_CASE("the Elasticsearch sink with by_key detects documents that another log
       search.BlockingError(&connector),
       Contains("the index contains documents from another log") &&
           Contains("ignores the records of clicks-0 up to offset 100; use a separate index"));
-  CHECK(search.index.documents["b"].first == 1);
+  CHECK(search.index.Copy()["b"].first == 1);
   // A document that this log has written itself is not an error.
-  search.index.documents["a"].first = 0;
+  search.index.SetVersion("a", 0);
   REQUIRE(connector.Close().ok());
   REQUIRE(search.log.DeleteGroup("search").ok());
   connector = search.Start({.by_key = true});

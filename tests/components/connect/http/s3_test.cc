@@ -83,13 +83,17 @@ class MockBucket {
     const std::lock_guard lock(mutex_);
     return objects;
   }
+  // Safe while the server is handling requests, which can outlast their connector.
+  void ChangeSecret(const std::string& secret) {
+    const std::lock_guard lock(mutex_);
+    credentials_.secret_access_key = secret;
+  }
   Strings Names() const {
     Strings names;
     for (const auto& [name, object] : objects) names.push_back(name);
     return names;
   }
 
-  internal::AwsCredentials credentials = {"id", "hidden"};
   std::map<std::string, std::string> objects;
   int refusals = 0;
   std::optional<MockServer::Response> refusal;  // nullopt: the connection is dropped
@@ -144,11 +148,12 @@ class MockBucket {
       expected.headers["content-type"] = "application/octet-stream";
       expected.headers[kChecksum] = absl::Base64Escape(internal::Sha256(request.body));
     }
-    const auto headers = internal::SignAwsRequest(expected, credentials, "us-east-1", time);
+    const auto headers = internal::SignAwsRequest(expected, credentials_, "us-east-1", time);
     return headers.back() == "authorization: " + request.headers.at("authorization");
   }
 
   std::mutex mutex_;
+  internal::AwsCredentials credentials_ = {"id", "hidden"};
 };
 
 // Sets test credentials for this process and its children.
@@ -329,7 +334,7 @@ TEST_CASE("the S3 sink reports access errors immediately and without secrets", "
     return std::string(late.message());
   };
   CHECK_THAT(blocking_error({.bucket = "other"}), Contains("NoSuchBucket: no such bucket"));
-  archive.bucket.credentials.secret_access_key = "another";
+  archive.bucket.ChangeSecret("another");
   CHECK_THAT(blocking_error({}), Contains("SignatureDoesNotMatch: wrong signature"));
   CHECK_THAT(blocking_error({.credentials_file = "/no/file"}), Contains("/no/file"));
 }
