@@ -44,7 +44,7 @@ bool Gate::AwaitLeft(absl::Duration timeout) {
 
 bool Gate::Shut(const absl::Status& why, absl::Duration timeout) {
   MutexLock lock(&mutex_);
-  why_ = why;
+  why_ = OwnCopy(why);
   Update();
   return AwaitLeft(timeout);
 }

@@ -107,7 +107,7 @@ void SharedProcess::CheckAsOwner() {
 
 void SharedProcess::FailAllCalls(const absl::Status& gone) {
   link_.SetFailure(gone);
-  engine_->gate()->Shut(OwnCopy(gone), absl::ZeroDuration());
+  engine_->gate()->Shut(gone, absl::ZeroDuration());
   engine_->notifier()->sleepers()->Notify();
   engine_->notifier()->ReportSoon(
       {.kind = LogEvent::Kind::kNoOwner, .message = std::string(gone.message())});

@@ -85,7 +85,7 @@ absl::Status KafkaProducer::Send(const Topic& topic, const ProducerRecord& recor
                              std::move(done)(result);
                            } else if (!result.ok()) {
                              MutexLock lock(&buffer->mutex);
-                             buffer->failure.Update(result.status());
+                             buffer->failure.Update(internal::OwnCopy(result.status()));
                            }
                            Release(buffer.get(), bytes, flush);
                          });

@@ -112,7 +112,7 @@ absl::Status Sender::Send(const std::string& topic, const ProducerRecord& record
   auto sent = std::make_unique<Sent>(Sent{this, std::move(done)});
   {
     internal::MutexLock lock(&mutex_);
-    EVENTLOG_RETURN_IF_ERROR(closed_);
+    if (!closed_.ok()) return internal::OwnCopy(closed_);
     ++in_flight_;
   }
   while (true) {

@@ -102,12 +102,12 @@ absl::Status Writer::WriteOnce(const WriteBatchState& batch) {
   // reveals the fencing in that case.
   const bool was_fenced = absl::IsAborted(aborted) || ReasonOf(aborted) == ErrorReason::kTimedOut;
   broken_ = Broken(was_fenced ? aborted : written, id_);
-  return broken_;
+  return internal::OwnCopy(broken_);
 }
 
 absl::Status Writer::Write(const WriteBatchState& batch, std::vector<RecordMetadata>* metadata) {
   internal::MutexLock lock(&mutex_);
-  EVENTLOG_RETURN_IF_ERROR(broken_);
+  if (!broken_.ok()) return internal::OwnCopy(broken_);
   absl::Status written = WriteOnce(batch);
   // Retry a transaction that was discarded. This happens, for example, when Kafka has expired the
   // producer ID after a week of inactivity.
