@@ -48,7 +48,9 @@ absl::Status AddGroups(const Log& log, LogCounts* counts) {
   EVENTLOG_ASSIGN_OR_RETURN(const std::vector<std::string> groups, log.ListGroups());
   for (const std::string& group : groups) {
     const auto description = log.DescribeGroup(group);
-    if (!description.ok()) continue;  // another process has just deleted the group
+    // Skip a group that another process has just deleted.
+    if (ReasonOf(description.status()) == ErrorReason::kUnknownGroup) continue;
+    EVENTLOG_RETURN_IF_ERROR(description);
     for (const auto& [committed, lag] : description->partitions) {
       // Skip partitions that do not exist in this log. Source connectors commit such offsets to
       // store their position in an external system.
@@ -77,15 +79,18 @@ absl::Status AddQueues(const inspect::StoredLog& files, const PartitionEnds& end
   return absl::OkStatus();
 }
 
-bool HasCompactedSegment(const std::string& directory, const inspect::StoredLog& files,
-                         const PartitionEnds& ends) {
+absl::StatusOr<bool> HasCompactedSegment(const std::string& directory,
+                                         const inspect::StoredLog& files,
+                                         const PartitionEnds& ends) {
   for (const internal::CatalogTopic* const topic : files.Topics()) {
     for (int32_t number = 0; number < topic->partitions; ++number) {
       const auto end = ends.find({topic->name, number});
       if (end == ends.end() || end->second == 0) continue;
       const auto names =
           FileSystem::Posix()->List(internal::PartitionDirectory(directory, topic->id, number));
-      if (!names.ok()) continue;
+      // Skip a topic that another process has just deleted.
+      if (absl::IsNotFound(names.status())) continue;
+      EVENTLOG_RETURN_IF_ERROR(names);
       for (const internal::SegmentName& segment : internal::FindSegments(*names).names) {
         if (segment.is_replacement()) return true;
       }
@@ -101,8 +106,9 @@ absl::StatusOr<LogCounts> TakeSample(const Log& log, inspect::StoredLog* files) 
   EVENTLOG_RETURN_IF_ERROR(AddTopics(log, &counts, &ends));
   EVENTLOG_RETURN_IF_ERROR(AddGroups(log, &counts));
   EVENTLOG_RETURN_IF_ERROR(AddQueues(*files, ends, &counts));
-  counts.may_have_gaps =
-      HasTransactions(*files) || HasCompactedSegment(log.options().directory, *files, ends);
+  EVENTLOG_ASSIGN_OR_RETURN(
+      counts.may_have_gaps,
+      HasTransactions(*files) ? true : HasCompactedSegment(log.options().directory, *files, ends));
   return counts;
 }
 
