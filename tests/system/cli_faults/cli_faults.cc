@@ -37,6 +37,17 @@ class CallSites {
            std::any_of(stack.begin(), stack.end(),
                        [&](const auto& site) { return !failed_.contains(site); });
   }
+  // Whether stacks[index] is the last call of a site that has tolerated an error. True once for
+  // each site. An error in an earlier call may have had no effect only because the call was
+  // repeated.
+  bool TakeLastTolerated(const std::vector<Stack>& stacks, int64_t index) {
+    const auto call = stacks.begin() + index;
+    const Stack site = Innermost(*call);
+    return tolerated_.contains(site) && !tested_last_.contains(site) &&
+           std::none_of(call + 1, stacks.end(),
+                        [&](const Stack& later) { return Innermost(later) == site; }) &&
+           tested_last_.insert(site).second;
+  }
   void Note(const Stack& stack, const CliRun& run) {
     if (run.exit_code == 0) {
       tolerated_.insert(Innermost(stack));
@@ -53,6 +64,7 @@ class CallSites {
   }
 
   std::set<Stack> tolerated_;
+  std::set<Stack> tested_last_;
   std::set<std::string> failed_;
 };
 
@@ -79,8 +91,8 @@ class CommandTest {
     FillOutput(reference);
     int64_t call = 0;
     for (const Stack& stack : reference.stacks) {
-      ++call;
-      if (!sites->IsNew(stack) || !IsSampled()) continue;
+      const bool is_last = sites->TakeLastTolerated(reference.stacks, call++);
+      if (!is_last && !(sites->IsNew(stack) && IsSampled())) continue;
       if (!effect_.empty()) CopySamples();
       const CliRun run = RunCli(command_, {.failing_call = call});
       sites->Note(stack, run);
@@ -111,8 +123,10 @@ class CommandTest {
 
   void Report(const std::string& fault, const std::string& problem, const CliRun& run) {
     ++violations_;
-    std::cout << fmt::format("VIOLATION: {} with {}: {}; exit code {}\n{:.500}{:.500}", command_,
-                             fault, problem, run.exit_code, run.err, run.out)
+    std::cout << fmt::format(
+                     "VIOLATION: {} with {}: {}; exit code {}\n{:.2000}{:.2000}\n"
+                     "Expected:\n{:.2000}",
+                     command_, fault, problem, run.exit_code, run.err, run.out, expected_)
               << std::endl;
   }
 
