@@ -176,10 +176,10 @@ class ChildWithLog {
   ChildWithLog(const LogOptions& options, const Work& work) : pid_(fork()) {
     if (pid_ != 0) return;
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    Await(kOpening);
+    AwaitParent(kOpening);
     absl::StatusOr<Log> log = Log::Open(options);
     phase_->store(kOpen);
-    Await(kWorking);
+    AwaitParent(kWorking);
     const absl::Status failed = !log.ok() ? log.status() : work(&*log, [this]() -> absl::Status {
       phase_->store(kIdle);
       for (;;) pause();
@@ -223,6 +223,10 @@ class ChildWithLog {
   enum Phase { kMade, kOpening, kOpen, kWorking, kIdle };
   void Await(Phase phase) const {
     EVENTLOG_ASSERT(Eventually([&] { return phase_->load() >= phase; }));
+  }
+  // Has no timeout, because the test may do any amount of other work first.
+  void AwaitParent(Phase phase) const {
+    while (phase_->load() < phase) absl::SleepFor(absl::Milliseconds(1));
   }
 
   SharedMemory<std::atomic<Phase>> phase_;
