@@ -218,9 +218,12 @@ absl::StatusOr<OwnerLink::Line> OwnerLink::AddLine(const Owner& owner, std::size
   const bool is_scarce = absl::IsResourceExhausted(line.status());
   lines_.NoteConnectFailed(is_scarce, parts);
   // If this process or the owner has run out of file descriptors, wait for another thread's line.
-  // Give up only if this guest has had none for a while.
+  // Give up only if this guest has had none for a while. If the owner has recently told it to wait
+  // for its turn, other guests have the descriptors, and the call waits as for any busy owner.
   const int64_t now_ns = MonotonicNs();
-  if (!is_scarce || !lines_.empty() || wait->without_line_ns_ == 0) wait->without_line_ns_ = now_ns;
+  const bool expects_line = !is_scarce || !lines_.empty() ||
+                            absl::Nanoseconds(now_ns) - told_to_wait_at_ < times_.give_up;
+  if (expects_line || wait->without_line_ns_ == 0) wait->without_line_ns_ = now_ns;
   const bool may_pass =
       is_scarce ? absl::Nanoseconds(now_ns - wait->without_line_ns_) < times_.report_unresponsive
                 : absl::IsUnavailable(line.status()) || absl::IsNotFound(line.status());
@@ -256,6 +259,8 @@ absl::StatusOr<OwnerLink::Line> OwnerLink::Connect(const Owner& owner, std::size
   Response response;
   if (!message.has_value() || !Decode(*message, &response)) return gone;
   if (!response.status.ok()) {
+    MutexLock lock(&mutex_);
+    if (!response.stored.empty()) told_to_wait_at_ = absl::Nanoseconds(MonotonicNs());
     return Annotate(response.status, "the owner of the log, " + NameOfPeer(*channel));
   }
   const Revision revision = !response.stored.empty() ? static_cast<Revision>(response.stored[0])

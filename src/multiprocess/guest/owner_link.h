@@ -131,6 +131,7 @@ class OwnerLink {
   int64_t greeting_ns_ ABSL_GUARDED_BY(mutex_) = 0;
   bool is_recovering_ ABSL_GUARDED_BY(mutex_) = false;
   LinePool lines_ ABSL_GUARDED_BY(mutex_);
+  absl::Duration told_to_wait_at_ ABSL_GUARDED_BY(mutex_) = -absl::InfiniteDuration();
   std::list<Wait*> queue_ ABSL_GUARDED_BY(mutex_);  // the calls that wait for a line
   absl::Status failure_ ABSL_GUARDED_BY(mutex_);
   absl::Status access_ ABSL_GUARDED_BY(mutex_);

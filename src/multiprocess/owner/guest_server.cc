@@ -255,11 +255,13 @@ void GuestServer::HandleShortage() {
 void GuestServer::AddLine(PolledChannel channel, const LineHello& hello) {
   const auto memory = MapLineMemory(channel->TakeDescriptor(), hello);
   channel->RejectDescriptors();
+  if (!memory.ok()) return channel->Send(Response{memory.status()});
   const absl::Status admitted =
-      memory.ok()
-          ? lines_.MakeRoom(hello.guest, sessions_.size(), FreeDescriptors(kReserveForConnections))
-          : memory.status();
-  if (!admitted.ok()) return channel->Send(Response{admitted});
+      lines_.MakeRoom(hello.guest, sessions_.size(), FreeDescriptors(kReserveForConnections));
+  if (!admitted.ok()) {
+    return channel->Send(
+        Response{.status = admitted, .stored = {static_cast<int32_t>(Revision::kCurrent)}});
+  }
   // If the thread cannot be started, one thread serves alone, and the next line retries.
   if (!stops_.load() && standby_thread_ == nullptr) {
     standby_thread_ = std::make_unique<Thread>();

@@ -21,6 +21,11 @@ ServedLine::ServedLine(PolledChannel channel, const LineHello& hello,
   Respond({.stored = {static_cast<int32_t>(Revision::kCurrent)}});
 }
 
+bool ServedLine::is_idle() const {
+  constexpr int64_t kFirstRequestNs = 1'000'000'000;  // the guest may have been stopped
+  return !request_.has_value() && (is_used_ || MonotonicNs() - last_used_ns_ >= kFirstRequestNs);
+}
+
 bool ServedLine::Read() {
   channel_.NoteReady();
   if (request_.has_value() || has_ended_) return false;  // Respond arms the channel again
@@ -33,6 +38,7 @@ bool ServedLine::Read() {
 }
 
 bool ServedLine::Accept(std::string_view message, bool is_too_large) {
+  is_used_ = true;
   if (Decode(message, &request_.emplace())) return true;
   // Respond with an error. If the connection were closed instead, the guest would resend the
   // request.
@@ -67,11 +73,11 @@ bool ServedLine::OpenMailbox() {
 bool ServedLine::CloseMailbox(bool has_expired) {
   is_mailbox_open_ = false;
   std::string unexpected;
-  const bool is_idle = !request_.has_value() && !has_ended_;
-  const bool has_message = mailboxes_->requests.Close(is_idle ? &mail_ : &unexpected);
+  const bool is_expected = !request_.has_value() && !has_ended_;
+  const bool has_message = mailboxes_->requests.Close(is_expected ? &mail_ : &unexpected);
   if (has_message || has_expired) backoff_.NoteSpin(has_message);
-  if (has_message && !is_idle) has_ended_ = true;
-  return has_message && is_idle && Accept(mail_, /*is_too_large=*/false);
+  if (has_message && !is_expected) has_ended_ = true;
+  return has_message && is_expected && Accept(mail_, /*is_too_large=*/false);
 }
 
 }  // namespace eventlog::inline v1::internal::multiprocess

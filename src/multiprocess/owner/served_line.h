@@ -32,6 +32,8 @@ class ServedLine {
   // request.
   bool has_ended() const { return has_ended_ && !request_.has_value(); }
   int64_t last_used_ns() const { return last_used_ns_; }
+  // Returns whether the line has no request, and is not about to receive its first one.
+  bool is_idle() const;
 
   // Reads from the socket after the poller has reported it. Returns true if a request has arrived.
   bool Read();
@@ -55,6 +57,7 @@ class ServedLine {
   ReceiptPage page_;
   std::string mail_;  // the bytes of a request from the mailbox
   std::optional<Request> request_;
+  bool is_used_ = false;
   bool has_ended_ = false;
   bool is_mailbox_open_ = false;
   SpinBackoff backoff_;

@@ -13,7 +13,7 @@ absl::Status ServedLines::MakeRoom(int64_t guest, int64_t sessions, const absl::
   // Without this delay, busy guests would keep closing each other's lines.
   constexpr int64_t kMinIdleNs = 100'000'000;
   const bool is_first = !counts_.contains(guest);
-  if (!reserve.ok() || HasWaiters()) {
+  if (!reserve.ok() || CountRetrying(waiters_.end()) > 0) {
     if (is_first && TakeTurn(guest, /*has_room=*/reserve.ok())) return absl::OkStatus();
     return reserve.ok() ? TooFewDescriptors() : reserve;
   }
@@ -30,21 +30,23 @@ absl::Status ServedLines::MakeRoom(int64_t guest, int64_t sessions, const absl::
   return absl::OkStatus();
 }
 
-bool ServedLines::HasWaiters() {
-  constexpr int64_t kGoneNs = 500'000'000;  // a waiting guest retries every 100 ms
-  const int64_t oldest_ns = MonotonicNs() - kGoneNs;
-  std::erase_if(waiters_, [&](const Waiter& waiter) { return waiter.asked_ns < oldest_ns; });
-  return !waiters_.empty();
+int64_t ServedLines::CountRetrying(std::vector<Waiter>::const_iterator end) const {
+  constexpr int64_t kRecentNs = 500'000'000;  // a waiting guest retries every 100 ms
+  const int64_t oldest_ns = MonotonicNs() - kRecentNs;
+  return std::count_if(waiters_.begin(), end,
+                       [&](const Waiter& waiter) { return waiter.asked_ns >= oldest_ns; });
 }
 
 bool ServedLines::TakeTurn(int64_t guest, bool has_room) {
-  const bool has_waiters = HasWaiters();
+  constexpr int64_t kGoneNs = 10'000'000'000;
+  const int64_t now_ns = MonotonicNs();
+  std::erase_if(waiters_, [&](const Waiter& each) { return now_ns - each.asked_ns > kGoneNs; });
   auto waiter = std::find_if(waiters_.begin(), waiters_.end(),
                              [guest](const Waiter& each) { return each.guest == guest; });
   const bool is_new = waiter == waiters_.end();
   if (is_new) waiter = waiters_.insert(waiter, {guest});
-  waiter->asked_ns = MonotonicNs();
-  if (is_new ? has_waiters : waiter - waiters_.begin() >= kReservedLines) return false;
+  waiter->asked_ns = now_ns;
+  if (CountRetrying(waiter) >= (is_new ? 1 : kReservedLines)) return false;
   if (!has_room && !lines_.empty() && !CloseLine()) return false;
   waiters_.erase(waiter);
   return true;
@@ -52,8 +54,11 @@ bool ServedLines::TakeTurn(int64_t guest, bool has_room) {
 
 bool ServedLines::CloseLine() {
   if (CloseIdleLine()) return true;
-  const auto is_older = [](const auto& a, const auto& b) { return a.first < b.first; };
-  std::min_element(lines_.begin(), lines_.end(), is_older)->second->End();
+  ServedLine* oldest = nullptr;
+  for (const auto& [id, line] : lines_) {
+    if (line->request() != nullptr && (oldest == nullptr || id < oldest->id())) oldest = line.get();
+  }
+  if (oldest != nullptr) oldest->End();
   return false;
 }
 
@@ -69,7 +74,7 @@ ServedLine* ServedLines::OldestIdleLine() const {
   };
   ServedLine* oldest = nullptr;
   for (const auto& [id, line] : lines_) {
-    if (line->request() != nullptr) continue;
+    if (!line->is_idle()) continue;
     if (oldest == nullptr || rank(*line) < rank(*oldest)) oldest = line.get();
   }
   return oldest;

@@ -27,7 +27,7 @@ class ServedLines {
   // if all are busy.
   bool CloseIdleLine();
   // Like CloseIdleLine, but if all are busy, the oldest is closed after its response. A guest that
-  // writes continuously leaves its line idle only for microseconds. There must be a line.
+  // writes continuously leaves its line idle only for microseconds.
   bool CloseLine();
   int size() const { return static_cast<int>(lines_.size()); }
   void Add(std::shared_ptr<ServedLine> line);
@@ -43,8 +43,9 @@ class ServedLines {
     int64_t asked_ns = 0;  // its last attempt
   };
 
-  // Removes the waiters that have stopped retrying, and returns whether any remain.
-  bool HasWaiters();
+  // Returns how many waiters before `end` have retried recently. The others keep their places,
+  // because they may only be slow, but delay no other guest.
+  int64_t CountRetrying(std::vector<Waiter>::const_iterator end) const;
   // Returns whether the guest may have its first line now. Otherwise it becomes a waiter.
   bool TakeTurn(int64_t guest, bool has_room);
   // Prefers the lines of guests that have several. Returns null if all are busy.

@@ -300,7 +300,8 @@ using Request = std::variant<AppendRecords, WriteElements, CountStored, OpenTopi
 struct Response {
   absl::Status status = {};
   std::vector<absl::Status> parts = {};  // AppendRecords
-  // CountStored. CancelJobs: their number. LineHello: the owner's Revision.
+  // CountStored. CancelJobs: their number. LineHello: the owner's Revision, also if the guest must
+  // wait for its turn and retry.
   std::vector<int32_t> stored = {};
   GroupDescription group = {};                 // DescribeGroup
   std::vector<EventQueue::Event> events = {};  // raised by RunMaintenance or CompactTopic

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <future>
 #include <list>
+#include <optional>
 #include <string>
 
 #include "base/error.h"
@@ -193,15 +194,20 @@ TEST_CASE("an owner with few descriptors serves every guest that it admits", "[s
   CHECK(Eventually([&] { return Log::Open(place.options()).ok(); }));
 }
 
-TEST_CASE("guests that write continuously take turns with an owner's few connections", "[shared]") {
-  const SharedLogDir place;
-  ChildWithLog owner(place.options(), IdleWithFewDescriptors);
-  owner.Begin();
+std::list<Log> OpenGuestsUntilRejected(const SharedLogDir& place) {
   std::list<Log> guests;
   for (auto opened = Log::Open(place.options()); opened.ok(); opened = Log::Open(place.options())) {
     guests.push_back(*std::move(opened));
   }
   REQUIRE(guests.size() >= 10);
+  return guests;
+}
+
+TEST_CASE("guests that write continuously take turns with an owner's few connections", "[shared]") {
+  const SharedLogDir place;
+  ChildWithLog owner(place.options(), IdleWithFewDescriptors);
+  owner.Begin();
+  std::list<Log> guests = OpenGuestsUntilRejected(place);
   std::atomic<std::size_t> unserved = guests.size();
   std::vector<std::future<absl::Status>> results;
   for (Log& guest : guests) {
@@ -214,6 +220,33 @@ TEST_CASE("guests that write continuously take turns with an owner's few connect
     }));
   }
   for (auto& result : results) Must(result.get());
+}
+
+TEST_CASE("guests keep waiting for an owner's few connections during a long commit", "[shared]") {
+  const SharedLogDir place;
+  const std::string release = place.directory() + ".release";
+  ChildWithLog owner(place.options(), [&](Log* log, const ChildWithLog::Idle& idle) {
+    EVENTLOG_RETURN_IF_ERROR(log->OpenTopic("slow"));
+    std::optional<BlockedCommits> blocked(std::in_place, *log, "slow");
+    auto idles = std::async(std::launch::async, IdleWithFewDescriptors, log, idle);
+    while (!std::filesystem::exists(release)) absl::SleepFor(absl::Milliseconds(10));
+    blocked.reset();
+    return idles.get();
+  });
+  owner.Begin();
+  std::list<Log> guests = OpenGuestsUntilRejected(place);
+  std::vector<std::future<absl::Status>> results;
+  for (Log& guest : guests) {
+    results.push_back(std::async(std::launch::async, [&guest] {
+      EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, guest.OpenTopic("slow"));
+      return WriteOne(&guest, topic, "v");
+    }));
+  }
+  // After this time, a guest reports an owner that has no descriptors at all.
+  absl::SleepFor(Times().report_unresponsive + absl::Seconds(1));
+  std::filesystem::create_directory(release);
+  for (auto& result : results) Must(result.get());
+  CHECK(ReadTopic(&guests.front(), "slow").size() == guests.size());
 }
 
 TEST_CASE("slow tasks overlap, and each runs once", "[shared]") {
