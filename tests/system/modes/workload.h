@@ -41,7 +41,8 @@ class Workload {
   // Opens the topics. It is repeated until it succeeds, because only a writer can create them.
   virtual absl::Status Open() = 0;
   // Uses the feature once, and returns its result, which the table must predict. A standby returns
-  // kGroupActive.
+  // kGroupActive. A follower may become the leader at any time, so a change that it expects to be
+  // rejected must also keep the invariants if it succeeds.
   virtual absl::Status Change() = 0;
   // Checks what this process can read. Returns a number that grows as long as the feature works.
   virtual absl::StatusOr<int64_t> Check() = 0;

@@ -148,7 +148,9 @@ class Erasing final : public Workload {
   }
   absl::Status Change() override {
     absl::SleepFor(absl::Milliseconds(20));  // an erasure rewrites segments
-    if (!log_.CheckWritable().ok()) return Erase("kept");
+    // Not in a follower, which may become the leader during the call and then erase the stream.
+    if (member_.mode() == Mode::kReadOnly) return Erase("kept");
+    if (!log_.CheckWritable().ok()) return Erase("unused");
     const Item item = erased_.Next();
     const std::string stream = fmt::format("{}-{}", item.lane, item.number);
     absl::Status status =

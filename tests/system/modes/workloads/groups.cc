@@ -183,16 +183,9 @@ class DeadJobRetries final : public Workload {
     return OpenTopic("dying.out", &output_);
   }
   absl::Status Change() override {
-    if (!log_.CheckWritable().ok()) return dead_.Purge().status();
-    EVENTLOG_RETURN_IF_ERROR(Feed(&writer_, input_));
-    ConsumerRecords jobs;
-    EVENTLOG_RETURN_IF_ERROR(PollJobs(log_, "dying", &worker_, &jobs));
-    for (const RecordView& job : jobs) {
-      const bool was_retried = job.headers().Last("__job.id.dying").has_value();
-      EVENTLOG_RETURN_IF_ERROR(was_retried
-                                   ? log_.Write(WriteBatch().Append(output_, job).Accept(job))
-                                   : worker_->Reject(job, "no", "details"));
-    }
+    // Not in a follower, which may become the leader during the call and then discard the jobs.
+    if (member_.mode() == Mode::kReadOnly) return dead_.Purge().status();
+    if (log_.CheckWritable().ok()) EVENTLOG_RETURN_IF_ERROR(ProcessJobs());
     EVENTLOG_ASSIGN_OR_RETURN(const std::vector<DeadJob> listed, dead_.List());
     std::vector<std::string> ids;
     for (const DeadJob& dead : listed) {
@@ -207,6 +200,19 @@ class DeadJobRetries final : public Workload {
   }
 
  private:
+  absl::Status ProcessJobs() {
+    EVENTLOG_RETURN_IF_ERROR(Feed(&writer_, input_));
+    ConsumerRecords jobs;
+    EVENTLOG_RETURN_IF_ERROR(PollJobs(log_, "dying", &worker_, &jobs));
+    for (const RecordView& job : jobs) {
+      const bool was_retried = job.headers().Last("__job.id.dying").has_value();
+      EVENTLOG_RETURN_IF_ERROR(was_retried
+                                   ? log_.Write(WriteBatch().Append(output_, job).Accept(job))
+                                   : worker_->Reject(job, "no", "details"));
+    }
+    return absl::OkStatus();
+  }
+
   const DeadJobs dead_{&log_, {.group = "dying"}};
   Topic input_;
   Topic output_;
