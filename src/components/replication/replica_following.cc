@@ -234,6 +234,9 @@ void ReplicaNode::SendPull() {
     // A poisoned log fetches nothing until Log::Reopen.
     if (engine_->health().poisoned()) return changed_.NotifyAll();
     if (stopped_ || !failure_.ok() || !follows) return;
+    // The next request depends on this response. Repeating the previous one would produce a second
+    // response, which a copy would apply to the next partition.
+    if (response_.has_value()) return;
     const absl::Duration now = clock_->Monotonic();
     const absl::Duration due = awaits_response_ ? pulled_ + retry_timeout_ : next_pull_;
     if (now < due) return pulls_->Schedule(follow_task_, due - now);
