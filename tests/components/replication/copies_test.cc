@@ -1,8 +1,13 @@
 // Tests full copies of the log, with concurrent writes and machine failures.
 
+#include <functional>
+#include <utility>
+#include <vector>
+
 #include "components/replication/machines.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "io/durable_file.h"
+#include "replication/turns.h"
 #include "support/catch.h"
 #include "support/worlds.h"
 
@@ -146,6 +151,57 @@ TEST_CASE("a replica's full copy completes even if the leader deletes records du
   machines.Run(leader, absl::Minutes(1));
   CHECK(EndOf(standby, "old") == 2);
   CHECK(EndOf(standby, "t") == 30);
+}
+
+// Lets a test decide when each request is sent.
+struct ControlledTransport final : Transport {
+  using Send = std::function<void()>;
+
+  absl::Status Serve(const std::string& address, Handler handler) override {
+    return inner->Serve(address, std::move(handler));
+  }
+  void Call(const std::string& address, std::string request, Answer answer) override {
+    on_request([=, this] { inner->Call(address, request, answer); });
+  }
+  std::shared_ptr<internal::Turns> turns() override { return inner->turns(); }
+
+  Transport* inner = nullptr;
+  std::function<void(const Send&)> on_request = [](const Send& send) { send(); };
+};
+
+TEST_CASE("a full copy skips no records if a response arrives before the follower is idle",
+          "[replication]") {
+  Machines machines;
+  Replica leader = machines.Open(&machines.disks[0], "a");
+  AppendLarge(leader.log(), 30);
+  const Topic kept = *leader.log().OpenTopic("kept");
+  const Topic deleted = *leader.log().OpenTopic("deleted");  // the newest topic is copied first
+  REQUIRE(kept.Append({.value = "kept"}).ok());
+  REQUIRE(deleted.Append({.value = "deleted"}).ok());
+  machines.Run(leader, absl::Seconds(1));  // the leader discards its oldest entries
+  bool has_deleted = false;
+  std::vector<ControlledTransport::Send> delayed;
+  ControlledTransport transport;
+  transport.inner = machines.network.Node("b").transport;
+  Replica standby = *Replica::Open(machines.LogOn(&machines.disks[1]),
+                                   {.transport = &transport, .address = "b", .leader = "a"});
+  // Only the response that reports the deletion arrives immediately.
+  transport.on_request = [&](const ControlledTransport::Send& send) {
+    if (EndOf(standby, "deleted") != 0 || std::exchange(has_deleted, true)) {
+      return delayed.push_back(send);
+    }
+    CHECK(deleted.DeleteRecords(0, 1).ok());
+    send();
+    transport.turns()->RunDue();
+  };
+  for (int step = 0; step < 100; ++step) {
+    machines.Run(leader, absl::Milliseconds(50));
+    for (const auto& send : std::exchange(delayed, {})) send();
+  }
+  CHECK(has_deleted);
+  CHECK(EndOf(standby, "t") == 30);
+  CHECK(standby.log().DescribeTopic("kept")->partitions[0].watermarks.log_start_offset == 0);
+  CHECK(ReadTopic(&standby.log(), "kept").size() == 1);
 }
 
 TEST_CASE("a full copy completes while the leader keeps deleting its newest records or topics",
