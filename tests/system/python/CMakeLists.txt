@@ -14,8 +14,7 @@ if(EVENTLOG_SANITIZE STREQUAL "address")
   # Python is not instrumented, and never frees some of its memory.
   execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libasan.so
     OUTPUT_VARIABLE asan OUTPUT_STRIP_TRAILING_WHITESPACE)
-  # The runtime of GCC 12 has no fork handler, so the child of a worker can inherit a locked
-  # allocator and hang. `./dev sanitize address` installs a newer runtime with the same ABI.
+  # Prefer the fork-safe runtime that `./dev sanitize address` installs.
   file(REAL_PATH ${asan} asan)
   cmake_path(GET asan FILENAME name)
   if(EXISTS ${PROJECT_SOURCE_DIR}/build-libasan/lib/${name})

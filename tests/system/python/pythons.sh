@@ -31,16 +31,6 @@ need_newest_pythons() {
   done
 }
 
-# Installs an AddressSanitizer runtime that is safe across fork, if micromamba is available.
-need_fork_safe_asan() {
-  [ ! -e build-libasan/lib/libasan.so ] || return 0
-  if command -v micromamba >/dev/null; then
-    quietly micromamba create -y -p "$PWD/build-libasan" -c conda-forge libsanitizer=16
-  else
-    echo "dev: without micromamba, Python tests that fork may hang under AddressSanitizer"
-  fi
-}
-
 # with_pythons <preset> [pattern of environments]: adds the Python module to that build.
 with_pythons() {
   local folder pythons=
