@@ -25,6 +25,7 @@ namespace {
 constexpr int64_t kNumbersPerChild = 1'000'000;
 constexpr absl::Duration kLongestLife = absl::Milliseconds(6);  // assuming a fast disk
 constexpr absl::Duration kLongestLifeWithBackups = absl::Milliseconds(60);
+constexpr int64_t kFactsWithRecords = 200;  // enough facts to include acknowledged appends
 
 // Returns whether the fact records an attempt rather than its outcome.
 bool IsAttempt(Fact::Kind kind) {
@@ -62,6 +63,7 @@ class KillLoop {
   };
 
   std::string KillDuring(void (KillLoop::*body)(), absl::Duration longest);
+  bool LacksRecords() const;
   std::string BackUpAndKill(pid_t child, absl::Duration life);
   std::string VerifyBackups(const std::vector<Fact>& told);
   std::string Verify(const Copy& copy, const std::vector<Fact>& told);
@@ -113,7 +115,15 @@ void KillLoop::OnlyOpen() {
 
 void KillLoop::AwaitFacts(int64_t count, absl::Duration longest) const {
   const absl::Duration end = Clock::System()->Monotonic() + longest;
-  while (facts_.count() < count && Clock::System()->Monotonic() < end) usleep(50);
+  while (facts_.count() < count && facts_.failure().empty() && Clock::System()->Monotonic() < end) {
+    usleep(50);
+  }
+}
+
+// Returns whether half of the kills have passed without a record to verify. On a busy machine, each
+// child can be killed before its first append.
+bool KillLoop::LacksRecords() const {
+  return 2 * kills_ >= options_.kills && oracle_.records_verified() == 0;
 }
 
 std::string KillLoop::BackUpAndKill(pid_t child, absl::Duration life) {
@@ -192,6 +202,7 @@ std::string KillLoop::KillDuring(void (KillLoop::*body)(), absl::Duration longes
     while (facts_.failure().empty()) pause();
     _exit(1);
   }
+  if (body == &KillLoop::Work && LacksRecords()) AwaitFacts(kFactsWithRecords, absl::Minutes(1));
   std::string wrong;
   if (options_.backups) {
     wrong = BackUpAndKill(child, life);
