@@ -13,6 +13,7 @@
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/manual_clock.h"
 #include "support/catch.h"
+#include "support/eventually.h"
 #include "support/worlds.h"
 
 namespace eventlog::test {
@@ -28,33 +29,35 @@ void Fill(const Topic& topic, int count, int32_t partition = 0) {
   }
 }
 
+using Offsets = std::vector<int64_t>;
+using ByPartition = std::map<int32_t, Offsets>;
+
 // Polls once without waiting, and returns the offsets by partition.
-std::map<int32_t, std::vector<int64_t>> PollNow(Consumer* consumer, bool* caught_up = nullptr) {
+ByPartition PollNow(Consumer* consumer, bool* caught_up = nullptr) {
   ConsumerRecords records;
   const absl::Status polled = consumer->Poll(absl::ZeroDuration(), &records);
   INFO(polled);
   REQUIRE(polled.ok());
-  std::map<int32_t, std::vector<int64_t>> offsets;
+  ByPartition offsets;
   for (const auto& record : records) offsets[record.partition()].push_back(record.offset());
   if (caught_up != nullptr) *caught_up = records.caught_up();
   return offsets;
 }
 
-// Polls until the consumer has caught up, and returns the offsets in order.
-std::vector<int64_t> PollToTheEnd(Consumer* consumer) {
-  std::vector<int64_t> offsets;
-  bool caught_up = false;
-  for (int polls = 0; !caught_up && polls < 1000; ++polls) {
-    for (const auto& [partition, some] : PollNow(consumer, &caught_up)) {
-      offsets.insert(offsets.end(), some.begin(), some.end());
+// Polls until the consumer has caught up. One poll returns only a part of a partition's records if
+// a checkpoint ran between their appends.
+ByPartition PollToTheEnd(Consumer* consumer) {
+  ByPartition all;
+  const bool caught_up = Eventually([&] {
+    bool is_last = false;
+    for (const auto& [partition, offsets] : PollNow(consumer, &is_last)) {
+      all[partition].insert(all[partition].end(), offsets.begin(), offsets.end());
     }
-  }
+    return is_last;
+  });
   CHECK(caught_up);
-  return offsets;
+  return all;
 }
-
-using Offsets = std::vector<int64_t>;
-using ByPartition = std::map<int32_t, Offsets>;
 
 TEST_CASE("a Poll returns the recent records of many small batches", "[scenario][not-tiny]") {
   Place place(AnyWorld());
@@ -78,7 +81,7 @@ TEST_CASE("a consumer does not return removed records from a batch that it has b
   Consumer consumer = *log.NewConsumer({.topics = {"t"}, .max_poll_records = 1});
   CHECK(PollNow(&consumer)[0] == Offsets{0});
   REQUIRE((compacts ? topic.Compact() : topic.DeleteRecords(0, 4)).ok());
-  CHECK(PollToTheEnd(&consumer) == Offsets{4});
+  CHECK(PollToTheEnd(&consumer)[0] == Offsets{4});
 }
 
 TEST_CASE("Poll skips a paused partition and reports caught_up despite its unread records",
@@ -92,20 +95,17 @@ TEST_CASE("Poll skips a paused partition and reports caught_up despite its unrea
   const TopicPartition zero{"t", 0};
   REQUIRE(consumer->Pause({zero}).ok());
   REQUIRE(consumer->Pause({zero}).ok());
-  bool caught_up = false;
-  CHECK(PollNow(&*consumer, &caught_up) == ByPartition{{1, {0, 1}}});
-  CHECK(caught_up);
+  CHECK(PollToTheEnd(&*consumer) == ByPartition{{1, {0, 1}}});
   CHECK(*consumer->Lag() == 3);
   REQUIRE(consumer->Seek(zero, OffsetSpec::At(1)).ok());
-  CHECK(PollNow(&*consumer, &caught_up).empty());
+  CHECK(PollNow(&*consumer).empty());
   // Pause and Resume apply to all given partitions or to none.
   CHECK(ReasonOf(consumer->Pause({{"t", 1}, {"t", 2}})) == ErrorReason::kUnknownPartition);
   CHECK(ReasonOf(consumer->Resume({zero, {"u", 0}})) == ErrorReason::kUnknownPartition);
   Fill(*topic, 1, 1);
   CHECK(PollNow(&*consumer) == ByPartition{{1, {2}}});
   REQUIRE(consumer->Resume({zero, {"t", 1}}).ok());
-  CHECK(PollNow(&*consumer, &caught_up) == ByPartition{{0, {1, 2}}});
-  CHECK(caught_up);
+  CHECK(PollToTheEnd(&*consumer) == ByPartition{{0, {1, 2}}});
 }
 
 TEST_CASE("a partition remains paused when Assign changes the other partitions", "[scenario]") {
@@ -227,14 +227,14 @@ TEST_CASE("a consumer stops at the position given by its until option", "[scenar
   Offsets expected;
   for (int64_t offset = range.first; offset < range.end; ++offset) expected.push_back(offset);
   CHECK(*consumer->Lag() == static_cast<int64_t>(expected.size()));
-  CHECK(PollToTheEnd(&*consumer) == expected);
+  CHECK(PollToTheEnd(&*consumer)[0] == expected);
   CHECK(*consumer->Position({"t", 0}) == range.end);
   bool caught_up = false;
   CHECK(PollNow(&*consumer, &caught_up).empty());
   CHECK(caught_up);
   // After a seek, the consumer reads up to the same end again.
   REQUIRE(consumer->Seek(OffsetSpec::Earliest()).ok());
-  CHECK(PollToTheEnd(&*consumer).size() ==
+  CHECK(PollToTheEnd(&*consumer)[0].size() ==
         static_cast<std::size_t>(range.first == 40 ? 0 : range.end));
 }
 
@@ -250,7 +250,7 @@ TEST_CASE("the until option also applies to partitions that are assigned to the 
   Fill(*topic, 5, 1);
   REQUIRE(consumer->Assign({{"t", 0}, {"t", 1}}).ok());
   Fill(*topic, 1, 1);
-  CHECK(PollNow(&*consumer) == ByPartition{{0, {1, 2}}, {1, {3, 4}}});
+  CHECK(PollToTheEnd(&*consumer) == ByPartition{{0, {1, 2}}, {1, {3, 4}}});
   // An Assign whose start position cannot be resolved changes nothing.
   auto exact = log.NewConsumer({.assignment = {{"t", 1}}, .from = OffsetSpec::At(6)});
   REQUIRE(exact.ok());
@@ -305,9 +305,7 @@ TEST_CASE("a filter that rejects every record advances all partitions to their e
   Fill(*topic, 4, 1);
   auto consumer =
       log.NewConsumer({.topics = {"t"}, .filter = [](const RecordView&) { return false; }});
-  bool caught_up = false;
-  CHECK(PollNow(&*consumer, &caught_up).empty());
-  CHECK(caught_up);
+  CHECK(PollToTheEnd(&*consumer).empty());
   CHECK(*consumer->Position({"t", 0}) == 5);
   CHECK(*consumer->Position({"t", 1}) == 4);
 }
@@ -374,23 +372,13 @@ TEST_CASE("a consumer reads added partitions from their beginning",
   Fill(*topic, 4, 3);
   // The group already has a committed offset in new partition 3.
   REQUIRE(log.Write(WriteBatch().CommitOffsets({.group = "g"}, {{"t", 3, 1}})).ok());
-  // One poll returns only a part of the records if a checkpoint has moved them to several segments.
   // A guest's consumer receives the partitions of its group from the owner, asynchronously.
-  const auto poll_all = [](Consumer* reader) {
-    ByPartition all;
-    for (bool caught_up = false; !caught_up;) {
-      for (const auto& [partition, offsets] : PollNow(reader, &caught_up)) {
-        all[partition].insert(all[partition].end(), offsets.begin(), offsets.end());
-      }
-    }
-    return all;
-  };
-  CHECK(poll_all(&*consumer) == ByPartition{{2, {0, 1, 2}}, {3, {1, 2, 3}}});
+  CHECK(PollToTheEnd(&*consumer) == ByPartition{{2, {0, 1, 2}}, {3, {1, 2, 3}}});
   CHECK(consumer->Assignment() ==
         std::vector<TopicPartition>{{"t", 0}, {"t", 1}, {"t", 2}, {"t", 3}});
-  CHECK(poll_all(&*newest) == ByPartition{{2, {0, 1, 2}}, {3, {0, 1, 2, 3}}});
-  CHECK(poll_all(&*bounded) == ByPartition{{0, {0, 1}}});
-  CHECK(poll_all(&*assigned) == ByPartition{{0, {0, 1}}});
+  CHECK(PollToTheEnd(&*newest) == ByPartition{{2, {0, 1, 2}}, {3, {0, 1, 2, 3}}});
+  CHECK(PollToTheEnd(&*bounded) == ByPartition{{0, {0, 1}}});
+  CHECK(PollToTheEnd(&*assigned) == ByPartition{{0, {0, 1}}});
   CHECK(bounded->Assignment().size() == 1);
   Fill(*topic, 1, 1);
   CHECK(PollNow(&*consumer) == ByPartition{{1, {0}}});
@@ -479,7 +467,7 @@ TEST_CASE("auto-commit runs while Poll is blocked", "[scenario]") {
   Fill(*topic, 2);
   auto consumer = log.NewConsumer(
       {.group = "g", .topics = {"t"}, .auto_commit_interval = absl::Milliseconds(20)});
-  CHECK(PollNow(&*consumer) == ByPartition{{0, {0, 1}}});
+  CHECK(PollToTheEnd(&*consumer) == ByPartition{{0, {0, 1}}});
   bool committed = false;
   std::thread watcher([&] {
     const auto start = std::chrono::steady_clock::now();
@@ -578,7 +566,7 @@ TEST_CASE("a group that was inactive when partitions were added reads them from 
     log = OpenLog(place.options());
   }
   Consumer back = consumer("away");
-  CHECK(PollNow(&back) == ByPartition{{2, {0, 1, 2}}});
+  CHECK(PollToTheEnd(&back) == ByPartition{{2, {0, 1, 2}}});
   Consumer another = consumer("of other");
   CHECK(PollNow(&another).empty());
 }
@@ -631,7 +619,7 @@ TEST_CASE("Poll reports kLogTruncated after a truncation until the consumer seek
   CHECK(ReasonOf(polled) == ErrorReason::kLogTruncated);
   CHECK(ActualOffset(polled) == 2);
   REQUIRE(next->Seek(OffsetSpec::At(2)).ok());
-  CHECK(PollToTheEnd(&*next).size() == static_cast<std::size_t>(added));
+  CHECK(PollToTheEnd(&*next)[0].size() == static_cast<std::size_t>(added));
 }
 
 TEST_CASE("Log, Topic, Consumer and ConsumerRecords may be destroyed in any order",
@@ -687,7 +675,7 @@ TEST_CASE("Assign auto-commits the partitions that it unassigns", "[scenario]") 
   Fill(*topic, 3, 0);
   auto consumer = log.NewConsumer(
       {.group = "g", .assignment = {{"t", 0}}, .auto_commit_interval = absl::Hours(1)});
-  CHECK(PollToTheEnd(&*consumer).size() == 3);
+  CHECK(PollToTheEnd(&*consumer)[0].size() == 3);
   REQUIRE(consumer->Assign({{"t", 1}}).ok());
   const auto committed = log.CommittedOffsets("g");
   REQUIRE(committed->size() == 1);
@@ -715,7 +703,7 @@ TEST_CASE("a consumer with the until option does not wait for a deleted topic", 
   Fill(*log.OpenTopic("t-2"), 2);
   auto consumer = log.NewConsumer({.topics = {"t-*"}, .until = OffsetSpec::Latest()});
   REQUIRE(log.DeleteTopic("t-1").ok());
-  CHECK(PollToTheEnd(&*consumer).size() == 2);
+  CHECK(PollToTheEnd(&*consumer)[0].size() == 2);
 }
 
 }  // namespace

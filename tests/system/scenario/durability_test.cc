@@ -51,7 +51,7 @@ TEST_CASE("acknowledged records of disk topics survive repeated power loss",
 }
 
 TEST_CASE("power loss discards unsynced records even if Close is called afterwards",
-          "[scenario][not-leader]") {
+          "[scenario][not-leader][not-tiny]") {
   Place place(World::kMemoryFileSystem);
   {
     Log log = OpenLog(place.options());

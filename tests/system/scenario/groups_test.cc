@@ -38,12 +38,12 @@ absl::Status Poll(Consumer* consumer, ConsumerRecords* records) {
 TEST_CASE("group members with the uniform assignor share the partitions", "[scenario][not-guest]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
-  MakeTopic(&log, 4, 8);
+  MakeTopic(&log, 4, 4);
   Consumer first = Join(&log);
   CHECK(first.Assignment().size() == 4);
   ConsumerRecords records;
   REQUIRE(Poll(&first, &records).ok());
-  CHECK(records.size() == 8);
+  CHECK(records.size() == 4);
 
   Consumer second = Join(&log);
   ConsumerRecords others;

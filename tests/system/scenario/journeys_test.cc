@@ -58,15 +58,14 @@ TEST_CASE("keys, values, headers and timestamps round-trip unchanged", "[scenari
   REQUIRE(topic.ok());
   const absl::Time time = absl::FromUnixMillis(1'700'000'000'123);
   const std::string binary("\0\xff\n", 3);
-  REQUIRE(topic->Append({.key = binary, .value = binary, .timestamp = time}).ok());
-  REQUIRE(topic->Append({.value = "no key"}).ok());
-  REQUIRE(topic->Append({.key = "k"}).ok());              // a tombstone
-  REQUIRE(topic->Append({.key = "", .value = ""}).ok());  // empty is not null
-  REQUIRE(topic
-              ->Append({.key = "h",
-                        .value = "v",
-                        .headers = {{"a", "1"}, {"b", nullptr}, {"a", "2"}, {"", ""}}})
-              .ok());
+  const absl::Status appended = topic->AppendAll({
+      {.key = binary, .value = binary, .timestamp = time},
+      {.value = "no key"},
+      {.key = "k"},              // a tombstone
+      {.key = "", .value = ""},  // empty is not null
+      {.key = "h", .value = "v", .headers = {{"a", "1"}, {"b", nullptr}, {"a", "2"}, {"", ""}}},
+  });
+  REQUIRE(appended.ok());
   auto consumer = log.NewConsumer({.topics = {"t"}});
   REQUIRE(consumer.ok());
   ConsumerRecords records;
@@ -229,7 +228,7 @@ TEST_CASE("one Write stores both records and group offsets", "[scenario]") {
   Log log = OpenLog(place.options());
   auto in = log.OpenTopic("in");
   auto out = log.OpenTopic("out", {.partitions = 3});
-  for (int i = 0; i < 4; ++i) REQUIRE(in->Append({.value = std::to_string(i)}).ok());
+  REQUIRE(in->AppendAll(std::vector<ProducerRecord>(4, {.value = "v"})).ok());
   auto consumer = log.NewConsumer({.group = "g", .topics = {"in"}});
   ConsumerRecords records;
   REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());

@@ -7,8 +7,10 @@
 #include <thread>
 #include <vector>
 
+#include "absl/synchronization/notification.h"
 #include "eventlog/testing/manual_clock.h"
 #include "support/catch.h"
+#include "support/eventually.h"
 #include "support/worlds.h"
 
 namespace eventlog::test {
@@ -136,9 +138,12 @@ TEST_CASE("Poll spins for the configured time and then sleeps", "[scenario]") {
     return CpuSeconds() - before;
   };
   CHECK(burned_by(absl::Milliseconds(100)) < 0.15);
-  clock.reads = 0;
-  CHECK(burned_by(absl::Milliseconds(700)) < 0.4);
-  CHECK(clock.reads > 50);
+  // On a busy machine, the thread may not be scheduled during a spin phase.
+  CHECK(Eventually([&] {
+    clock.reads = 0;
+    CHECK(burned_by(absl::Milliseconds(700)) < 0.4);
+    return clock.reads > 50;
+  }));
   CHECK(records.caught_up());
 }
 
@@ -150,16 +155,19 @@ TEST_CASE("Poll sees appends and Wakeup both during and after its spin phase", "
       log.NewConsumer({.topics = {"t"},
                        .tuning = {.spin = GENERATE(absl::Milliseconds(20), absl::Seconds(20),
                                                    absl::InfiniteDuration())}});
+  absl::Notification polled;
   std::thread producer([&] {
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
     static_cast<void>(topic->Append({.value = "now"}).status());
+    polled.WaitForNotification();
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
     consumer->Wakeup();
   });
   ConsumerRecords records;
   CHECK(TimeOf([&] { CHECK(consumer->Poll(absl::Seconds(30), &records).ok()); }) <
         absl::Seconds(5));
-  REQUIRE(records.size() == 1);
+  polled.Notify();
+  CHECK(records.size() == 1);
   CHECK(ReasonOf(consumer->Poll(absl::Seconds(30), &records)) == ErrorReason::kWokenUp);
   producer.join();
 }

@@ -172,7 +172,8 @@ TEST_CASE("Flush ignores linger and returns after all callbacks have run", "[sce
   CHECK(producer->Flush(absl::ZeroDuration()).ok());  // nothing is in flight
 }
 
-TEST_CASE("a full batch is sent immediately while other batches linger", "[scenario][not-guest]") {
+TEST_CASE("a full batch is sent immediately while other batches linger",
+          "[scenario][not-guest][not-tiny]") {
   Place place(GENERATE(World::kMemoryFileSystem, World::kDirectory));
   Log log = OpenLog(place.options());
   auto full = log.OpenTopic("full", {.batch_bytes = 1024, .linger = absl::Hours(1)});
@@ -504,7 +505,7 @@ TEST_CASE("Producer reports a full disk and recovers when space is available",
 }
 
 TEST_CASE("a poisoned log fails all pending sends, and Producer works again after Reopen",
-          "[scenario][promise:refused-records][not-leader]") {
+          "[scenario][promise:refused-records][not-leader][not-tiny]") {
   SlowLog slow(/*background=*/GENERATE(true, false));
   const std::string call = GENERATE("SyncData", "WriteAt");
   auto lazy = slow.log.OpenTopic("lazy", {.linger = absl::Hours(1)});

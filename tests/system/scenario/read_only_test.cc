@@ -243,11 +243,10 @@ TEST_CASE("a read-only log sees committed offsets, and its consumers start from 
   Log log = OpenLog(place.options());
   const auto topic = log.OpenTopic("t");
   for (const std::string& value : Numbered(0, 10)) REQUIRE(topic->Append({.value = value}).ok());
-  auto consumer = log.NewConsumer({.group = "g", .topics = {"t"}, .max_poll_records = 4});
+  auto consumer = log.NewConsumer({.group = "g", .topics = {"t"}, .max_poll_records = 1});
   Log reader = OpenToRead(&place);
-  ConsumerRecords records;
   for (int64_t offset = 4; offset <= 8; offset += 4) {
-    REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+    REQUIRE(Next(&*consumer, 4).size() == 4);
     REQUIRE(consumer->Commit().ok());
     REQUIRE(RefreshUntil(&reader, [&] {
       const auto committed = reader.CommittedOffsets("g");
