@@ -23,5 +23,8 @@ target_link_libraries(torture PRIVATE eventlog_modes eventlog_test_paths)
 target_compile_definitions(torture PRIVATE EVENTLOG_HAS_MODES)
 
 set(eventlog_test_slots 3)
+if(EVENTLOG_SANITIZE)  # one instrumented campaign saturates two cores
+  set(eventlog_test_slots 6)
+endif()
 eventlog_test(modes modes_test.cc)
 target_link_libraries(modes_tests PRIVATE eventlog_modes)
