@@ -12,6 +12,7 @@
 #include "io/posix_file_system.h"
 #include "os/posix/posix_path_error.h"
 #include "os/posix/retry_on_eintr.h"
+#include "os/posix/timespec.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -99,9 +100,7 @@ int ExchangeNames(const char* first, const char* second) {
   return renamex_np(first, second, RENAME_SWAP);
 }
 
-absl::Time ModificationTime(const struct stat& status) {
-  return absl::TimeFromTimespec(status.st_mtimespec);
-}
+absl::Time ModificationTime(const struct stat& status) { return TimeOf(status.st_mtimespec); }
 
 absl::StatusOr<std::string> NetworkFileSystemOf(int directory_fd, const std::string& path) {
   struct statfs file_system;

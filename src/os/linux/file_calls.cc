@@ -19,6 +19,7 @@
 #include "io/posix_file_system.h"
 #include "os/posix/posix_path_error.h"
 #include "os/posix/retry_on_eintr.h"
+#include "os/posix/timespec.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -131,9 +132,7 @@ int ExchangeNames(const char* first, const char* second) {
 #endif
 }
 
-absl::Time ModificationTime(const struct stat& status) {
-  return absl::TimeFromTimespec(status.st_mtim);
-}
+absl::Time ModificationTime(const struct stat& status) { return TimeOf(status.st_mtim); }
 
 int OpenPlaceholder() { return open("/", O_PATH | O_CLOEXEC); }
 

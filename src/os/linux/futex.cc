@@ -24,7 +24,7 @@ struct FutexTimeout {
 
 void FutexWait(Futex* word, uint32_t value, absl::Duration timeout) {
   const bool is_bounded = timeout != absl::InfiniteDuration();
-  const auto bound = ToTimespec<FutexTimeout>(timeout);
+  const auto bound = TimespecOf<FutexTimeout>(timeout);
   syscall(SYS_futex, word, FUTEX_WAIT_PRIVATE, value, is_bounded ? &bound : nullptr);
 }
 

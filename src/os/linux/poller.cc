@@ -10,6 +10,7 @@
 #include "base/no_cancellation.h"
 #include "io/owned_descriptor.h"
 #include "os/posix/descriptor.h"
+#include "os/posix/timespec.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -71,7 +72,7 @@ void Poller::AwaitStandby() {
 void Poller::SetTimer(absl::Duration delay) {
   itimerspec time = {};  // zero disarms the timer
   if (delay != absl::InfiniteDuration()) {
-    time.it_value = absl::ToTimespec(std::clamp(delay, absl::Nanoseconds(1), absl::Hours(1000)));
+    time.it_value = TimespecOf(std::max(delay, absl::Nanoseconds(1)));
   }
   timerfd_settime(state_->timer.get(), 0, &time, nullptr);
 }

@@ -51,7 +51,7 @@ int WithShortPath(int directory_fd, const std::string& path,
 }
 
 int PollFor(absl::Span<pollfd> descriptors, absl::Duration timeout) {
-  const timespec time = ToTimespec(timeout);
+  const timespec time = TimespecOf(timeout);
   const NoCancellation no_cancellation;
   return ppoll(descriptors.data(), descriptors.size(),
                timeout == absl::InfiniteDuration() ? nullptr : &time, nullptr);

@@ -33,6 +33,7 @@ Problems CheckEngineFiles(const Tree& tree);
 Problems CheckSystemCalls(const Tree& tree);
 Problems CheckDescriptors(const Tree& tree);
 Problems CheckTimeAndRandomness(const Tree& tree);
+Problems CheckTimeConversions(const Tree& tree);
 Problems CheckLocks(const Tree& tree);
 Problems CheckHandlesUseMutate(const Tree& tree);
 Problems CheckUnfinishedWords(const Tree& tree);

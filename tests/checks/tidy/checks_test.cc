@@ -251,6 +251,16 @@ TEST_CASE("lint reports direct use of system time or randomness", "[tidy]") {
   CHECK(Found(CheckTimeAndRandomness, "src/log/a.cc", "record.time(); int time = 0;").empty());
 }
 
+TEST_CASE("lint reports a conversion of a timespec by Abseil", "[tidy]") {
+  const auto found = [](const char* text) {
+    return Found(CheckTimeConversions, "src/os/linux/a.cc", text);
+  };
+  CHECK(found("absl::TimeFromTimespec(status.st_mtim);") ==
+        "src/os/linux/a.cc:1: TimeFromTimespec bypasses src/os/posix/timespec.h");
+  CHECK_FALSE(found("const timespec time = ToTimespec(timeout);").empty());
+  CHECK(found("const timespec time = TimespecOf(timeout);  // not ToTimespec").empty());
+}
+
 TEST_CASE("lint reports a lock without thread-safety annotations", "[tidy]") {
   CHECK_FALSE(Found(CheckLocks, "src/log/a.h", "std::mutex mutex_;").empty());
   CHECK(Found(CheckLocks, "src/base/mutex.h", "std::mutex mutex_;").empty());

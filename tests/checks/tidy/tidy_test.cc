@@ -38,6 +38,9 @@ TEST_CASE("descriptors are created through NewDescriptor", "[tidy]") { Holds(Che
 TEST_CASE("time and randomness come only from Clock and Random", "[tidy]") {
   Holds(CheckTimeAndRandomness);
 }
+TEST_CASE("no type that contains a time_t is passed to or from Abseil", "[tidy]") {
+  Holds(CheckTimeConversions);
+}
 TEST_CASE("locks carry thread-safety annotations", "[tidy]") { Holds(CheckLocks); }
 TEST_CASE("no file has a marker of unfinished work", "[tidy]") { Holds(CheckUnfinishedWords); }
 TEST_CASE("every header starts with pragma once", "[tidy]") { Holds(CheckPragmaOnce); }

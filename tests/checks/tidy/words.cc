@@ -141,6 +141,20 @@ Problems CheckTimeAndRandomness(const Tree& tree) {
   return problems;
 }
 
+// Matches unqualified names too, because argument-dependent lookup finds these functions.
+Problems CheckTimeConversions(const Tree& tree) {
+  constexpr std::string_view kWords[] = {"ToTimespec",           "ToTimeval",          "ToTimeT",
+                                         "TimeFromTimespec",     "TimeFromTimeval",    "FromTimeT",
+                                         "DurationFromTimespec", "DurationFromTimeval"};
+  Problems problems;
+  for (const SourceFile& file : tree) {
+    if (!IsSource(file) && !file.path.starts_with("include/")) continue;
+    FindWords(file, SplitSource(file.text).code, kWords, "bypasses src/os/posix/timespec.h",
+              &problems);
+  }
+  return problems;
+}
+
 Problems CheckLocks(const Tree& tree) {
   constexpr std::string_view kWords[] = {
       "std::mutex",      "std::timed_mutex", "std::recursive_mutex",    "std::shared_mutex",

@@ -41,14 +41,15 @@ test_armv7() {
   quietly cmake -G Ninja -S "$platforms/armv7" -B "$folder" -C build-sdk/sources/sources.cmake \
     -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=armv7l -DCMAKE_CXX_FLAGS="-O1 -DNDEBUG" \
     -DCMAKE_CXX_COMPILER=arm-linux-gnueabihf-g++ -DCMAKE_DISABLE_FIND_PACKAGE_{absl,fmt,xxHash,LZ4}=ON
-  build_port "$folder" selftest wide_values
+  build_port "$folder" selftest time_conversions wide_values
   # The self-test starts copies of itself, so its name must be that of a script that runs qemu.
-  for program in selftest/selftest wide_values; do
+  for program in selftest/selftest time_conversions wide_values; do
     # shellcheck disable=SC2016
     printf '#!/bin/sh\nexec qemu-arm -L /usr/arm-linux-gnueabihf -0 "$0" "%s" "$@"\n' \
       "$folder/$program" >"$folder/$program.sh"
     chmod +x "$folder/$program.sh"
   done
+  "$folder/time_conversions.sh"
   exchange_logs "$folder/selftest/selftest.sh"
   local in_2040=(env DONT_FAKE_MONOTONIC=1 QEMU_UNSET_ENV=LD_PRELOAD faketime 2040-06-01)
   find "$folder/selftest/selftest.sh.native" -exec touch -d 2040-01-01 {} +
