@@ -6,7 +6,7 @@ set(EVENTLOG_EXCLUDED_TESTS
   descriptor_test.cc directory_lock_test.cc liveness_mark_test.cc
   directory_test.cc failover_test.cc
   file_size_limit_test.cc file_watch_test.cc fork_guard_test.cc
-  network_file_system_test.cc posix_file_system_test.cc posix_files_of_test.cc
+  posix_file_system_test.cc posix_files_of_test.cc
   posix_path_error_test.cc processes_test.cc refusals_test.cc retry_on_eintr_test.cc
   scheduler_test.cc signal_block_test.cc stopped_backup_test.cc stopped_reader_test.cc
   thread_test.cc ../../system/limits/limited_log.cc
