@@ -18,7 +18,7 @@
     <dependency>
       <groupId>eventlog</groupId>
       <artifactId>eventlog-junit</artifactId>
-      <version>0.2.0</version>
+      <version>0.3.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -114,20 +114,18 @@ class ShareConsumer {
   // (kInvalidOption) if the dead-letter topic is compacted and the record has no key.
   [[nodiscard]] absl::Status Reject(const RecordView& record, std::string_view reason);
   // Like the above, and stores the first 16 KiB of `details`, such as a stack trace, in the header
-  // DeadLetter::kDetails. An owner of an earlier release stores no details.
+  // DeadLetter::kDetails.
   [[nodiscard]] absl::Status Reject(const RecordView& record, std::string_view reason,
                                     std::string_view details);
   // Returns a job that the worker has not started. The delivery does not count, unless the disk is
   // full or the power fails, and the record is available again immediately. Does not sync.
   // FailedPrecondition (kNotHeld); NotFound (kUnknownTopic).
   [[nodiscard]] absl::Status GiveBack(const RecordView& record);
-  // Like the above, but the record is available after `delay`, or after the next owner failover. An
-  // owner of an earlier release counts the delivery.
+  // Like the above, but the record is available after `delay`, or after the next owner failover.
   [[nodiscard]] absl::Status GiveBack(const RecordView& record, absl::Duration delay);
   // Declares that a held job cannot be the cause if this process dies, for example because it runs
-  // in a child process. It is then retried after its backoff, without isolation. Does not sync. An
-  // owner of an earlier release ignores the call. Another thread may acknowledge the job
-  // concurrently. Same errors as Accept.
+  // in a child process. It is then retried after its backoff, without isolation. Does not sync.
+  // Another thread may acknowledge the job concurrently. Same errors as Accept.
   [[nodiscard]] absl::Status ExemptFromIsolation(const RecordView& record);
 
   // Stops delivering records: Poll returns kClosed on all threads. Records that workers hold can

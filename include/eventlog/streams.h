@@ -22,6 +22,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "eventlog/log.h"
+#include "eventlog/serde.h"                                  // IWYU pragma: export
 #include "eventlog/streams/grouped.h"                        // IWYU pragma: export
 #include "eventlog/streams/internal/aggregations.h"          // IWYU pragma: export
 #include "eventlog/streams/internal/cogroup.h"               // IWYU pragma: export
@@ -41,7 +42,6 @@
 #include "eventlog/streams/ktable.h"                         // IWYU pragma: export
 #include "eventlog/streams/processor_context.h"              // IWYU pragma: export
 #include "eventlog/streams/read_only_store.h"                // IWYU pragma: export
-#include "eventlog/streams/serde.h"                          // IWYU pragma: export
 #include "eventlog/streams/state_store.h"                    // IWYU pragma: export
 #include "eventlog/streams/streams_builder.h"                // IWYU pragma: export
 #include "eventlog/streams/windows.h"                        // IWYU pragma: export

@@ -7,7 +7,6 @@
 
 #include "backup/cut_cache.h"
 #include "backup/open_segments.h"
-#include "backup/referenced_ends.h"
 #include "backup/replica_state.h"
 #include "base/error.h"
 #include "catalog/topic_config.h"
@@ -52,7 +51,6 @@ class CutFinder {
   bool IsScanOutdated(const LogMetadataFiles& before_scan) const;
   absl::StatusOr<PartitionCut*> FindPartition(const PartitionKey& key);
   absl::Status AddJournal();
-  absl::Status AddReferenced();
   void AddArena();
   absl::Status ExtendTo(const PartitionKey& key, int64_t end_offset);
 
@@ -161,8 +159,7 @@ absl::Status CutFinder::ReadJournalAndMetadata(LiveJournal* journal) {
 
 // Whether the scan of step 1 must be repeated. That is the case if the log was reopened, because
 // recovery may have truncated scanned records. It is also the case if a topic was deleted: the
-// application may first have copied its records to a topic that was already scanned, and older
-// releases write no watermark note before a topic deletion.
+// application may first have copied its records to a topic that was already scanned.
 bool CutFinder::IsScanOutdated(const LogMetadataFiles& before_scan) const {
   const auto is_deleted = [this](const CatalogTopic& topic) {
     return topic.id < source_.first_new_topic_id &&
@@ -223,29 +220,12 @@ void CutFinder::AddArena() {
   }
 }
 
-// Fallback for logs written by older releases, which write no watermark notes. Extends the cut to
-// the offsets that the journal's records refer to, such as committed offsets. An offset beyond the
-// partition's actual end is ignored, because a consumer group may commit any offset.
-absl::Status CutFinder::AddReferenced() {
-  const std::vector<JournalFrame>& frames = cut_.journal.frames;
-  if (std::any_of(frames.begin(), frames.end(), IsWatermarkNote)) return absl::OkStatus();
-  EVENTLOG_ASSIGN_OR_RETURN(const auto ends, FindReferencedEnds(cut_.metadata.catalog, frames));
-  for (const auto& [key, end_offset] : ends) {
-    const auto partition = cut_.partitions.find(key);
-    if (partition == cut_.partitions.end() || end_offset <= partition->second.end_offset) continue;
-    PartitionCut extended = partition->second;
-    extended.end_offset = end_offset;
-    EVENTLOG_ASSIGN_OR_RETURN(const auto contents, ReadPartitionContents(file_system_, extended));
-    if (contents.end_offset >= end_offset) partition->second.end_offset = end_offset;
-  }
-  return absl::OkStatus();
-}
-
 // Scans the work queue state first, and all other topics afterwards. A job acknowledgement may be
 // stored in the arena, without a preceding watermark note. This order ensures that a cut that
 // includes the acknowledgement also includes the job's output records.
 absl::Status CutFinder::ScanAll(LogMetadataFiles metadata) {
-  const int32_t queues = FindTopicId(metadata.catalog, kShareStateTopic);
+  const CatalogTopic* const state = FindCatalogTopicNamed(metadata.catalog, kShareStateTopic);
+  const int32_t queues = state == nullptr ? -1 : state->id;
   if (queues >= 0) {
     EVENTLOG_RETURN_IF_ERROR(Scan(std::move(metadata), [=](int32_t id) { return id == queues; }));
     EVENTLOG_ASSIGN_OR_RETURN(metadata, ReadMetadataFiles(file_system_, source_.log_directory));
@@ -280,7 +260,7 @@ absl::Status CutFinder::Run() {
   }
   EVENTLOG_RETURN_IF_ERROR(AddJournal());
   AddArena();
-  return AddReferenced();
+  return absl::OkStatus();
 }
 
 }  // namespace

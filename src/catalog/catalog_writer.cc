@@ -9,8 +9,7 @@ namespace eventlog::inline v1::internal {
 namespace {
 
 constexpr int64_t kMaxCatalogBytes = int64_t{256} << 20;
-// A catalog up to this size reserves no space for appends. Rewriting it is as fast as appending,
-// and older eventlog versions can still open the log.
+// A catalog up to this size reserves no space for appends, because rewriting it is as fast.
 constexpr int64_t kSmallCatalogBytes = 32 << 10;
 
 }  // namespace

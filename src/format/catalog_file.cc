@@ -292,6 +292,12 @@ const CatalogTopic* FindCatalogTopic(const CatalogFile& catalog, int32_t id) {
   return found == catalog.topics.end() || found->id != id ? nullptr : &*found;
 }
 
+const CatalogTopic* FindCatalogTopicNamed(const CatalogFile& catalog, std::string_view name) {
+  const auto topic = std::find_if(catalog.topics.begin(), catalog.topics.end(),
+                                  [name](const CatalogTopic& each) { return each.name == name; });
+  return topic == catalog.topics.end() ? nullptr : &*topic;
+}
+
 bool ApplyCatalogChange(CatalogChange change, CatalogFile* catalog) {
   if (change.removed_id.has_value()) {
     const CatalogTopic* const removed = FindCatalogTopic(*catalog, *change.removed_id);

@@ -39,10 +39,9 @@
 //      topics        each is new, or replaces the topic with the same id
 //      hash          u64, over the above; seeded with the previous change's hash, or header_hash
 //
-// A small catalog has version 1, without proof and room, so that older releases can open it. The
-// catalog of a log that is handed over to Kafka has version 2, so that older releases reject it.
-// Version 2 is like version 1, except that the room_bytes field is 1 while the hand-over is in
-// progress, and 2 afterwards.
+// A small catalog has version 1, without proof and room. The catalog of a log that is handed over
+// to Kafka has version 2. It is like version 1, except that the room_bytes field is 1 while the
+// hand-over is in progress, and 2 afterwards.
 #pragma once
 
 #include <cstdint>
@@ -131,8 +130,9 @@ std::optional<int64_t> DecodeCatalogProof(std::string_view proof, const CatalogR
 std::optional<std::vector<CatalogChange>> DecodeCatalogChanges(std::string_view bytes,
                                                                CatalogRoom* room);
 
-// Returns null if the catalog has no such topic.
+// These return null if the catalog has no such topic.
 const CatalogTopic* FindCatalogTopic(const CatalogFile& catalog, int32_t id);
+const CatalogTopic* FindCatalogTopicNamed(const CatalogFile& catalog, std::string_view name);
 // Returns false if the change removes an unknown topic, or adds one whose id cannot be assigned,
 // for example because it is below next_topic_id. The change may then be applied in part.
 bool ApplyCatalogChange(CatalogChange change, CatalogFile* catalog);

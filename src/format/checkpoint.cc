@@ -14,16 +14,10 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr std::array<int64_t, 2> kNothingApplied = {};  // shares_upto of a log without share groups
-
-constexpr HeaderFormat kOldFormats[] = {{"checkpoint", kCheckpointFormat.magic, 1, 88},
-                                        {"checkpoint", kCheckpointFormat.magic, 2, 104},
-                                        {"checkpoint", kCheckpointFormat.magic, 3, 120},
+constexpr HeaderFormat kOldFormats[] = {{"checkpoint", kCheckpointFormat.magic, 2, 104},
                                         {"checkpoint", kCheckpointFormat.magic, 4, 120},
-                                        {"checkpoint", kCheckpointFormat.magic, 5, 120}};
-constexpr const HeaderFormat& kWithoutShares = kOldFormats[3];
-constexpr const HeaderFormat& kWithoutTransactions = kOldFormats[4];
-constexpr std::size_t kVersion1EntryBytes = 40;
+                                        {"checkpoint", kCheckpointFormat.magic, 5, 120},
+                                        {"checkpoint", kCheckpointFormat.magic, 6, 120}};
 // Smallest encoded size of a committed offset: with an empty group, topic and metadata.
 constexpr std::size_t kMinOffsetBytes = 48;
 // Smallest encoded size of a ShareSnapshot: with an empty group name and no ranges.
@@ -67,7 +61,7 @@ bool CanFollow(const std::vector<ShareSnapshot>& shares, std::size_t i) {
   return i == 0 || shares[i - 1].key < shares[i].key;
 }
 
-PartitionCheckpoint ReadEntry(ByteReader* reader, int version) {
+PartitionCheckpoint ReadEntry(ByteReader* reader) {
   PartitionCheckpoint entry;
   entry.topic_id = reader->Read<int32_t>();
   entry.partition = reader->Read<int32_t>();
@@ -75,7 +69,7 @@ PartitionCheckpoint ReadEntry(ByteReader* reader, int version) {
   entry.segment_base_offset = reader->Read<int64_t>();
   entry.position = reader->Read<int64_t>();
   entry.end_offset = reader->Read<int64_t>();
-  if (version >= 2) entry.newest_append_ms = reader->Read<int64_t>();
+  entry.newest_append_ms = reader->Read<int64_t>();
   return entry;
 }
 
@@ -121,7 +115,7 @@ absl::Status ReadOffsets(ByteReader* reader, uint64_t count, int version, Checkp
   return absl::OkStatus();
 }
 
-absl::Status ReadShares(ByteReader* reader, int version, Checkpoint* checkpoint) {
+absl::Status ReadShares(ByteReader* reader, Checkpoint* checkpoint) {
   for (int64_t& upto : checkpoint->shares_upto) {
     upto = reader->Read<int64_t>();
     if (upto < 0 || upto > kMaxOffset) {
@@ -131,10 +125,6 @@ absl::Status ReadShares(ByteReader* reader, int version, Checkpoint* checkpoint)
   const auto count = reader->Read<uint64_t>();
   if (!reader->ok() || count > reader->remaining() / kMinShareBytes) {
     return Corrupt("checkpoint", "the number of share groups is missing or too large for the file");
-  }
-  if (version == 5 && count == 0 && checkpoint->shares_upto == kNothingApplied) {
-    return Corrupt("checkpoint",
-                   "format version is 5, but must be 4 for a log without share groups");
   }
   checkpoint->shares.resize(count);
   for (std::size_t i = 0; i < count; ++i) {
@@ -167,7 +157,7 @@ void AppendTransactions(std::string* to, const Checkpoint& checkpoint) {
 
 absl::Status ReadTransactions(ByteReader* reader, Checkpoint* checkpoint) {
   const auto count = reader->Read<uint32_t>();
-  if (count == 0 || count > reader->remaining() / kMinTransactionsBytes) {
+  if (!reader->ok() || count > reader->remaining() / kMinTransactionsBytes) {
     return Corrupt("checkpoint", "invalid number of partitions with transactions");
   }
   auto next = checkpoint->partitions.begin();
@@ -188,16 +178,14 @@ absl::Status ReadTransactions(ByteReader* reader, Checkpoint* checkpoint) {
   return absl::OkStatus();
 }
 
-absl::Status ReadPartitions(ByteReader* reader, uint64_t count, int version,
-                            Checkpoint* checkpoint) {
-  const std::size_t entry_bytes = version >= 2 ? kCheckpointEntryBytes : kVersion1EntryBytes;
-  if (count > reader->remaining() / entry_bytes) {
+absl::Status ReadPartitions(ByteReader* reader, uint64_t count, Checkpoint* checkpoint) {
+  if (count > reader->remaining() / kCheckpointEntryBytes) {
     return Corrupt("checkpoint", "the number of partitions is too large for the file");
   }
   checkpoint->partitions.resize(count);
   for (std::size_t i = 0; i < count; ++i) {
     PartitionCheckpoint& entry = checkpoint->partitions[i];
-    entry = ReadEntry(reader, version);
+    entry = ReadEntry(reader);
     if (!CanFollow(checkpoint->partitions, i)) {
       return Corrupt("checkpoint", fmt::format("invalid entry for partition {} of topic id {}",
                                                entry.partition, entry.topic_id));
@@ -237,13 +225,9 @@ std::string EncodeCheckpoint(const Checkpoint& checkpoint) {
     AppendString(&bytes, EncodeOffsetCommitValue(offset.value));
     AppendLe(&bytes, offset.idle_since_ms);
   }
-  const bool has_transactions =
-      std::any_of(checkpoint.partitions.begin(), checkpoint.partitions.end(),
-                  [](const auto& entry) { return entry.transactions.any; });
-  const bool has_shares =
-      has_transactions || !checkpoint.shares.empty() || checkpoint.shares_upto != kNothingApplied;
-  if (has_shares) AppendShares(&bytes, checkpoint);
-  if (has_transactions) AppendTransactions(&bytes, checkpoint);
+  AppendShares(&bytes, checkpoint);
+  AppendTransactions(&bytes, checkpoint);
+  AppendLe(&bytes, static_cast<uint8_t>(checkpoint.needs_erasure));
   char* to = bytes.data();
   std::copy(checkpoint.log_id.bytes.begin(), checkpoint.log_id.bytes.end(), to + 8);
   StoreLe(to + 24, checkpoint.generation);
@@ -258,11 +242,7 @@ std::string EncodeCheckpoint(const Checkpoint& checkpoint) {
   StoreLe(to + 88, checkpoint.made.wall_ms);
   StoreLe(to + 96, checkpoint.made.log_ms);
   StoreLe(to + 104, Hash64(std::string_view(bytes).substr(kCheckpointHeaderBytes)));
-  FinishHeader(to,
-               has_transactions ? kCheckpointFormat
-               : has_shares     ? kWithoutTransactions
-                                : kWithoutShares,
-               0);
+  FinishHeader(to, kCheckpointFormat, 0);
   return bytes;
 }
 
@@ -284,24 +264,24 @@ absl::StatusOr<Checkpoint> DecodeCheckpoint(std::string_view bytes) {
   checkpoint.synced_upto = LoadLe<uint64_t>(from + 56);
   checkpoint.leader_epoch = LoadLe<int32_t>(from + 64);
   if (checkpoint.leader_epoch < 0) return Corrupt("checkpoint", "the leader epoch is negative");
-  if (format.version >= 3) {
+  if (format.version >= 4) {
     checkpoint.made = {LoadLe<int64_t>(from + 88), LoadLe<int64_t>(from + 96)};
   }
   ByteReader reader(body);
+  EVENTLOG_RETURN_IF_ERROR(ReadPartitions(&reader, LoadLe<uint32_t>(from + 68), &checkpoint));
+  checkpoint.offsets_upto = LoadLe<int64_t>(from + 72);
+  if (checkpoint.offsets_upto < 0 || checkpoint.offsets_upto > kMaxOffset) {
+    return Corrupt("checkpoint", "the saved offset of __consumer_offsets is out of range");
+  }
   EVENTLOG_RETURN_IF_ERROR(
-      ReadPartitions(&reader, LoadLe<uint32_t>(from + 68), format.version, &checkpoint));
-  if (format.version >= 2) {
-    checkpoint.offsets_upto = LoadLe<int64_t>(from + 72);
-    if (checkpoint.offsets_upto < 0 || checkpoint.offsets_upto > kMaxOffset) {
-      return Corrupt("checkpoint", "the saved offset of __consumer_offsets is out of range");
-    }
-    EVENTLOG_RETURN_IF_ERROR(
-        ReadOffsets(&reader, LoadLe<uint64_t>(from + 80), format.version, &checkpoint));
-  }
-  if (format.version >= 5) {
-    EVENTLOG_RETURN_IF_ERROR(ReadShares(&reader, format.version, &checkpoint));
-  }
+      ReadOffsets(&reader, LoadLe<uint64_t>(from + 80), format.version, &checkpoint));
+  if (format.version >= 5) EVENTLOG_RETURN_IF_ERROR(ReadShares(&reader, &checkpoint));
   if (format.version >= 6) EVENTLOG_RETURN_IF_ERROR(ReadTransactions(&reader, &checkpoint));
+  if (format.version >= 7) {
+    const auto needs_erasure = reader.Read<uint8_t>();
+    if (!reader.ok() || needs_erasure > 1) return Corrupt("checkpoint", "invalid erasure flag");
+    checkpoint.needs_erasure = needs_erasure == 1;
+  }
   if (reader.remaining() != 0) return Corrupt("checkpoint", "trailing bytes after the last entry");
   return checkpoint;
 }

@@ -2,7 +2,7 @@
 // replaced atomically.
 //
 //       0  u32   magic             "ELCP"
-//       4  u16   version           6
+//       4  u16   version           7
 //       6  u16   header_bytes      120
 //       8  uuid  log_uuid          generated when the log was created
 //      24  u64   generation        increases with every open for writing (R17)
@@ -52,12 +52,14 @@
 //            partition        i32
 //            length           u32  of the rest, which is as in transactions.h
 //
-// A log without transactions has version 5, which omits the transaction section. A log that also
-// has no share groups has version 4, which omits the share group section too. Older versions lack
-// some fields, and the remaining fields follow without a gap. Version 3 has no idle_since_ms.
-// Version 2 also lacks wall_ms and log_ms, so its header has 104 bytes. Version 1 also lacks
-// offsets_upto, offset_count, the committed offsets and newest_append_ms: its header has 88 bytes,
-// and its partition entries have 40 bytes.
+// then one byte:
+//
+//      needs_erasure          u8   1: the journal or the arena may have copies of deleted records
+//
+// Older versions lack some fields, and the remaining fields follow without a gap. Version 6 has no
+// needs_erasure. Version 5 also lacks the transaction section, and version 4 the share group
+// section too. Version 2 also lacks idle_since_ms, wall_ms and log_ms, so its header has 104 bytes.
+// No release wrote version 1 or 3.
 #pragma once
 
 #include <array>
@@ -78,7 +80,7 @@
 
 namespace eventlog::inline v1::internal {
 
-inline constexpr HeaderFormat kCheckpointFormat = {"checkpoint", Magic("ELCP"), 6, 120};
+inline constexpr HeaderFormat kCheckpointFormat = {"checkpoint", Magic("ELCP"), 7, 120};
 inline constexpr std::size_t kCheckpointHeaderBytes = kCheckpointFormat.header_bytes;
 inline constexpr std::size_t kCheckpointEntryBytes = 48;
 
@@ -140,6 +142,7 @@ struct Checkpoint {
   // partitions. Recovery replays the records from those offsets on.
   std::array<int64_t, 2> shares_upto = {};
   std::vector<ShareSnapshot> shares;
+  bool needs_erasure = false;  // an erasure (see eraser.h) had not finished yet
   friend bool operator==(const Checkpoint&, const Checkpoint&) = default;
 };
 

@@ -14,9 +14,6 @@ namespace {
 constexpr char kTransactions[] = "transaction state in the checkpoint";
 constexpr std::size_t kOpenBytes = 16;
 constexpr std::size_t kAbortedBytes = 32;
-constexpr char kTransactionalId[] = "transactional id";
-// Byte position of the partition count in a record value of __transaction_state.
-constexpr std::size_t kBeforeEnds = 53;
 // Record keys of the transaction markers: two big-endian i16 values, the version (0) and the type
 // (0: abort, 1: commit).
 constexpr std::string_view kAbortKey("\0\0\0\0", 4);
@@ -144,17 +141,6 @@ std::vector<TransactionEnd> ReadTransactionEnds(ByteReader* reader, uint16_t ver
     end.offset = reader->Read<int64_t>();
     if (version >= 2) end.topic_id = reader->Read<int32_t>();
   }
-  return ends;
-}
-
-absl::StatusOr<std::vector<TransactionEnd>> DecodeTransactionEnds(std::string_view value) {
-  ByteReader version(value);
-  EVENTLOG_RETURN_IF_ERROR(ReadVersion(&version, kTransactionalId, kTransactionalIdVersion));
-  ByteReader reader(value);
-  const auto number = reader.Read<uint16_t>();
-  reader.ReadBytes(kBeforeEnds - sizeof number);
-  std::vector<TransactionEnd> ends = ReadTransactionEnds(&reader, number);
-  if (!reader.ok()) return Corrupt(kTransactionalId, "the partition list is truncated");
   return ends;
 }
 

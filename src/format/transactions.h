@@ -49,9 +49,7 @@ struct PartitionTransactions {
 
   std::vector<OpenTransaction> open = {};        // sorted by first_offset
   std::vector<AbortedTransaction> aborted = {};  // sorted by last_offset
-  // Whether the partition has ever had a transaction, including a committed one. If so, the
-  // checkpoint uses a format version that older eventlog releases reject, because they would treat
-  // transaction markers as user records.
+  // Whether the partition has ever had a transaction, including a committed one.
   bool any = false;
 
   // Returns the first offset of the oldest open transaction, or kNoneOpen.
@@ -89,9 +87,6 @@ struct TransactionEnd {
 // version `version`. `reader` must be positioned at the partition count. If the data is malformed,
 // reader->ok() is false afterwards.
 std::vector<TransactionEnd> ReadTransactionEnds(ByteReader* reader, uint16_t version);
-// Extracts a transaction's end offsets from a whole record value of __transaction_state. Fails with
-// DataLoss (kCorruptData) or Unimplemented (kNewerFormat).
-absl::StatusOr<std::vector<TransactionEnd>> DecodeTransactionEnds(std::string_view value);
 
 // Returns the encoded record of a commit or abort marker, to be used as the body of a control
 // batch. `coordinator_epoch` is stored only because Kafka clients expect it.

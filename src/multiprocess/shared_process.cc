@@ -235,7 +235,7 @@ absl::Status SharedProcess::BecomeOwner(LockedDirectory locked, bool is_opening)
   }
   NoteLife();
   link_.SetAccess(absl::OkStatus());
-  link_.SetOwner({id_, /*is_extended=*/true, "this process"});  // for the calls that are waiting
+  link_.SetOwner({id_, "this process"});  // for the calls that are waiting
   engine_->notifier()->ReportSoon({.kind = LogEvent::Kind::kOwner,
                                    .message = is_opening ? "this process is the owner of the log"
                                                          : "this process has taken over the log"});
@@ -283,7 +283,7 @@ absl::Status SharedProcess::BecomeGuest(bool is_opening) {
   engine_->role().tailer()->UseChangeTable(session_->changes());
   has_reported_failure_ = false;
   NoteLife();
-  link_.SetOwner({session_->owner(), session_->changes() != nullptr, session_->peer()});
+  link_.SetOwner({session_->owner(), session_->peer()});
   engine_->notifier()->sleepers()->Notify();  // share consumers can request jobs again
   return absl::OkStatus();
 }
@@ -314,7 +314,6 @@ absl::Status SharedProcess::KeepSession() {
 void SharedProcess::EndSession() {
   if (!session_.has_value()) return;
   generation_ = session_->generation();
-  // An owner of an earlier release can exit without invalidating its change table.
   if (Tailer* const tailer = engine_->role().tailer()) tailer->UseChangeTable(nullptr);
   session_.reset();
 }
@@ -328,7 +327,7 @@ void SharedProcess::Wait(absl::Duration timeout) {
 
 void SharedProcess::ProbeOwner(const absl::Status& locked) {
   const absl::Duration silence = silence_.Tick();
-  link_.NoteMessage(silence_.TakeGreeter(), /*is_greeting=*/true);
+  link_.NoteMessage(silence_.TakeGreeter());
   if (silence == absl::ZeroDuration()) return NoteLife();
   const std::string time = absl::FormatDuration(absl::Floor(silence, absl::Milliseconds(100)));
   std::string why = session_.has_value()
@@ -346,7 +345,7 @@ void SharedProcess::ProbeOwner(const absl::Status& locked) {
 
 void SharedProcess::NoteSessionMessages() {
   if (!session_->TakeHasHeard()) return;
-  link_.NoteMessage(session_->owner(), /*is_greeting=*/false);
+  link_.NoteMessage(session_->owner());
   NoteLife();
 }
 

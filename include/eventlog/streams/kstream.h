@@ -31,11 +31,11 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "eventlog/serde.h"
 #include "eventlog/streams/grouped.h"  // IWYU pragma: export
 #include "eventlog/streams/internal/topology.h"
 #include "eventlog/streams/ktable.h"  // IWYU pragma: export
 #include "eventlog/streams/processor_context.h"
-#include "eventlog/streams/serde.h"
 #include "eventlog/streams/state_store.h"
 #include "eventlog/streams/windows.h"
 

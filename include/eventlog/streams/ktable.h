@@ -11,9 +11,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "eventlog/serde.h"
 #include "eventlog/streams/internal/bytes.h"
 #include "eventlog/streams/internal/topology.h"
-#include "eventlog/streams/serde.h"
 
 namespace eventlog::inline v1 {
 

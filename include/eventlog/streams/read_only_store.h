@@ -14,9 +14,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "eventlog/serde.h"
 #include "eventlog/streams/internal/bytes.h"
 #include "eventlog/streams/internal/store.h"
-#include "eventlog/streams/serde.h"
 #include "eventlog/streams/windows.h"
 
 namespace eventlog::inline v1 {

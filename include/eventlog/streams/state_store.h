@@ -13,10 +13,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "eventlog/serde.h"
 #include "eventlog/streams/internal/bytes.h"
 #include "eventlog/streams/internal/topology.h"
 #include "eventlog/streams/processor_context.h"  // IWYU pragma: export
-#include "eventlog/streams/serde.h"
 #include "eventlog/streams/windows.h"
 
 namespace eventlog::inline v1 {

@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "eventlog/streams/serde.h"
+#include "eventlog/serde.h"
 
 // Qt defines `emit` as an empty macro.
 #pragma push_macro("emit")

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "backup/closed_topic.h"
-#include "backup/referenced_ends.h"
 #include "base/error.h"
 #include "cli/commands.h"
 #include "cli/event_json.h"
@@ -118,7 +117,7 @@ class EventImport {
     EVENTLOG_ASSIGN_OR_RETURN(auto files,
                               internal::ReadMetadataFiles(FileSystem::Posix(), command_.directory));
     const internal::CatalogTopic* const topic =
-        FindCatalogTopic(files.catalog, internal::FindTopicId(files.catalog, command_.store));
+        FindCatalogTopicNamed(files.catalog, command_.store);
     if (topic == nullptr) return absl::NotFoundError("the event store has been deleted");
     EVENTLOG_RETURN_IF_ERROR(AddRestoreGap(
         FileSystem::Posix(), command_.directory, *topic, static_cast<int32_t>(offsets),

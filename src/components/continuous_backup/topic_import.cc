@@ -5,7 +5,6 @@
 
 #include "backup/backup_directory.h"
 #include "backup/closed_topic.h"
-#include "backup/referenced_ends.h"
 #include "backup/replica_state.h"
 #include "base/error.h"
 #include "catalog/checkpoint_file.h"
@@ -115,8 +114,7 @@ absl::Status TopicImport::MoveSegments(const Checkpoint& copy, int32_t old_id, i
 
 absl::Status TopicImport::Commit(int32_t leader_epoch, bool precedes_deletion) {
   EVENTLOG_ASSIGN_OR_RETURN(LogMetadataFiles copy, ReadMetadataFiles(file_system_, staging_));
-  const CatalogTopic* const topic =
-      FindCatalogTopic(copy.catalog, FindTopicId(copy.catalog, options_.topic));
+  const CatalogTopic* const topic = FindCatalogTopicNamed(copy.catalog, options_.topic);
   if (topic == nullptr) {
     return MakeError(ErrorReason::kUnknownTopic,
                      fmt::format("the restore point has no topic {}; pass a time at which it "

@@ -41,7 +41,7 @@ absl::Status CopyTarget::Take(CopyResponse response) {
   // receives later records as replicated entries, after the copy.
   EVENTLOG_ASSIGN_OR_RETURN(wanted.next_offset,
                             partition_->KeepStoredBelow(wanted.records.end_offset, &taken_));
-  if (taken_.empty()) {  // a leader of an earlier release has deleted the topic
+  if (taken_.empty()) {  // without progress, the copy would never end
     return absl::UnavailableError(
         "the leader deleted records during the copy; the copy must restart");
   }

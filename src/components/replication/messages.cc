@@ -6,13 +6,17 @@
 #include "base/checksum.h"
 #include "base/error.h"
 #include "eventlog/status_macros.h"
+#include "fmt/format.h"
 #include "format/preamble.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
 // Message format: version u16, kind u8, the fields, and a checksum of all preceding bytes.
-constexpr uint16_t kVersion = 1;
+// Replicas with different kProtocol cannot replicate. Raise it in every release that changes a
+// message. The leadership record is stored data, and so has a version of its own.
+constexpr uint16_t kProtocol = 2;
+constexpr uint16_t kLeadershipVersion = 1;
 enum class Kind : uint8_t {
   kLeadership = 1,
   kPull = 2,
@@ -27,7 +31,7 @@ class Writer {
   // Starts a message. `bytes` is the estimated size of its fields, and is used to reserve memory.
   explicit Writer(Kind kind, std::size_t bytes = 0) {
     bytes_.reserve(bytes + 100);
-    Number(kVersion);
+    Number(kind == Kind::kLeadership ? kLeadershipVersion : kProtocol);
     Number(static_cast<uint8_t>(kind));
   }
   template <typename T>
@@ -79,6 +83,16 @@ bool Rise(const std::vector<EntryId>& names) {
          std::adjacent_find(names.begin(), names.end(), std::greater_equal<>()) == names.end();
 }
 
+absl::Status ReadProtocol(ByteReader* reader) {
+  const auto protocol = reader->Read<uint16_t>();
+  if (protocol == kProtocol) return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kNewerFormat,
+      fmt::format("a replica that uses protocol {} cannot replicate with one that uses "
+                  "protocol {}; stop all replicas, then upgrade them together",
+                  protocol, kProtocol));
+}
+
 // Verifies the checksum, version and kind of a message, and positions *reader at its fields.
 absl::Status Open(std::string_view bytes, Kind kind, ByteReader* reader) {
   const std::size_t hashed = bytes.size() < sizeof(uint64_t) ? 0 : bytes.size() - sizeof(uint64_t);
@@ -87,7 +101,9 @@ absl::Status Open(std::string_view bytes, Kind kind, ByteReader* reader) {
     return Corrupt(kWhat, "checksum mismatch");
   }
   *reader = ByteReader(bytes.substr(0, hashed));
-  EVENTLOG_RETURN_IF_ERROR(ReadVersion(reader, kWhat, kVersion));
+  EVENTLOG_RETURN_IF_ERROR(kind == Kind::kLeadership
+                               ? ReadVersion(reader, "leadership record", kLeadershipVersion)
+                               : ReadProtocol(reader));
   if (reader->Read<uint8_t>() != static_cast<uint8_t>(kind))
     return Corrupt(kWhat, "the message has a different type than expected");
   return absl::OkStatus();
@@ -168,7 +184,7 @@ std::string Encode(const CopyResponse& response) {
   writer.Name(response.upto);
   writer.Number(response.size);
   writer.Text(response.bytes);
-  if (response.deleted_below > 0) writer.Number(response.deleted_below);
+  writer.Number(response.deleted_below);
   return writer.Finish();
 }
 
@@ -193,10 +209,9 @@ absl::StatusOr<CopyResponse> DecodeCopyResponse(std::string_view bytes) {
   response.upto = ReadName(&reader);
   response.size = reader.Read<uint64_t>();
   response.bytes = reader.ReadString();
-  const bool is_deletion = reader.remaining() > 0;
-  if (is_deletion) response.deleted_below = reader.Read<int64_t>();
+  response.deleted_below = reader.Read<int64_t>();
   const bool is_possible =
-      IsName(response.copy) && IsName(response.upto) && is_deletion == (response.deleted_below > 0);
+      IsName(response.copy) && IsName(response.upto) && response.deleted_below >= 0;
   EVENTLOG_RETURN_IF_ERROR(Close(reader, is_possible));
   return response;
 }

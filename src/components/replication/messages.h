@@ -97,8 +97,7 @@ struct CopyResponse {
   EntryId upto = {};
   uint64_t size = 0;  // total size of the data of which `bytes` is one part
   std::string bytes = {};
-  // If positive, the requested records were deleted up to this offset, and `bytes` is empty. It is
-  // encoded only then. A follower of an earlier release rejects it, and restarts its copy.
+  // If positive, the requested records were deleted up to this offset, and `bytes` is empty.
   int64_t deleted_below = 0;
   friend bool operator==(const CopyResponse&, const CopyResponse&) = default;
 };
@@ -108,7 +107,8 @@ std::string Encode(const Pull& pull);
 std::string Encode(const PullResponse& response);
 std::string Encode(const CopyRequest& request);
 std::string Encode(const CopyResponse& response);
-// The decoders fail with DataLoss (kCorruptData) or Unimplemented (kNewerFormat).
+// The decoders fail with DataLoss (kCorruptData) or, if another release has encoded the message
+// differently, with Unimplemented (kNewerFormat).
 absl::StatusOr<Leadership> DecodeLeadership(std::string_view bytes);
 absl::StatusOr<Pull> DecodePull(std::string_view bytes);
 absl::StatusOr<PullResponse> DecodePullResponse(std::string_view bytes);

@@ -86,6 +86,8 @@ bool ReplicaNode::IsRelated(const Pull& pull) const {
 
 void ReplicaNode::OnRequest(const std::string& request, const Transport::Answer& response) {
   const absl::StatusOr<Pull> pull = DecodePull(request);
+  // A transport need not deliver errors, but any message tells the sender this replica's protocol.
+  if (ReasonOf(pull.status()) == ErrorReason::kNewerFormat) return response(Encode(PullResponse()));
   if (!pull.ok()) {
     const absl::StatusOr<CopyRequest> copy = DecodeCopyRequest(request);
     if (!copy.ok()) return response(pull.status());

@@ -4,7 +4,7 @@
 
 #include "absl/strings/escaping.h"
 #include "base/text.h"
-#include "eventlog/streams/serde.h"
+#include "eventlog/serde.h"
 
 namespace eventlog::inline v1::streams_internal {
 namespace {
@@ -29,13 +29,13 @@ std::string EncodeCommitMetadata(const CommitMetadata& metadata) {
   if (!metadata.times.empty() || !metadata.shapes.empty()) {
     Serde<int32_t>::Serialize(static_cast<int32_t>(metadata.times.size()), &bytes);
     for (const auto& [name, time] : metadata.times) {
-      AppendMember(name, &bytes);
+      serde_internal::AppendMember(name, &bytes);
       Serde<int64_t>::Serialize(time, &bytes);
     }
   }
   for (const auto& [store, shape] : metadata.shapes) {
-    AppendMember(store, &bytes);
-    AppendMember(shape, &bytes);
+    serde_internal::AppendMember(store, &bytes);
+    serde_internal::AppendMember(shape, &bytes);
   }
   return absl::Base64Escape(internal::ToAbsl(bytes));
 }
@@ -50,15 +50,15 @@ CommitMetadata DecodeCommitMetadata(std::string_view text) {
   int32_t count = 0;
   if (!TakeNumber(&bytes, &metadata.stream_time) || !TakeNumber(&bytes, &count)) return metadata;
   for (; count > 0; --count) {
-    const auto name = TakeMember(&bytes);
+    const auto name = serde_internal::TakeMember(&bytes);
     int64_t time = 0;
     if (!name.ok() || !name->has_value() || !TakeNumber(&bytes, &time)) return metadata;
     metadata.times[std::string(**name)] = time;
   }
   for (;;) {
-    const auto store = TakeMember(&bytes);
+    const auto store = serde_internal::TakeMember(&bytes);
     if (!store.ok() || !store->has_value()) return metadata;
-    const auto shape = TakeMember(&bytes);
+    const auto shape = serde_internal::TakeMember(&bytes);
     if (!shape.ok() || !shape->has_value()) return metadata;
     metadata.shapes[std::string(**store)] = **shape;
   }

@@ -4,7 +4,7 @@
 
 #include "absl/time/time.h"
 #include "base/error.h"
-#include "eventlog/streams/serde.h"
+#include "eventlog/serde.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::streams_internal {

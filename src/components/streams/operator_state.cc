@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "eventlog/serde.h"
 #include "eventlog/streams/internal/grouped_table.h"
 
 namespace eventlog::inline v1::streams_internal {
@@ -23,7 +24,7 @@ constexpr char kAddedAndRemoved = 2;
 absl::StatusOr<std::vector<std::string_view>> MembersOf(std::string_view bytes) {
   std::vector<std::string_view> members;
   while (!bytes.empty()) {
-    EVENTLOG_ASSIGN_OR_RETURN(const auto member, TakeMember(&bytes));
+    EVENTLOG_ASSIGN_OR_RETURN(const auto member, serde_internal::TakeMember(&bytes));
     members.push_back(member.value_or(""));
   }
   return members;
@@ -42,14 +43,15 @@ std::optional<std::string> DecodeNullable(std::string_view bytes) {
 
 std::string EncodeHeld(const Held& held, HeadersView headers) {
   std::string bytes;
-  AppendMember(held.key, &bytes);
-  AppendMember(ToBytes(held.window_end), &bytes);
-  AppendMember(EncodeNullable(held.value), &bytes);
-  AppendMember(EncodeNullable(held.old_value), &bytes);
-  AppendMember(ToBytes(held.timestamp), &bytes);
+  serde_internal::AppendMember(held.key, &bytes);
+  serde_internal::AppendMember(ToBytes(held.window_end), &bytes);
+  serde_internal::AppendMember(EncodeNullable(held.value), &bytes);
+  serde_internal::AppendMember(EncodeNullable(held.old_value), &bytes);
+  serde_internal::AppendMember(ToBytes(held.timestamp), &bytes);
   for (const Header& header : headers) {
-    AppendMember(header.key, &bytes);
-    AppendMember(header.value.is_null() ? "" : EncodeNullable(header.value.view()), &bytes);
+    serde_internal::AppendMember(header.key, &bytes);
+    serde_internal::AppendMember(header.value.is_null() ? "" : EncodeNullable(header.value.view()),
+                                 &bytes);
   }
   return bytes;
 }
@@ -78,7 +80,8 @@ absl::StatusOr<HeldItem> DecodeHeld(std::string_view bytes) {
 
 std::string EncodeUnjoined(bool is_left, const std::vector<std::string_view>& values) {
   std::string bytes = kMembersHaveSizes + ToBytes(static_cast<int32_t>(values.size()));
-  for (const std::string_view value : values) AppendMember(ToBytes(is_left).append(value), &bytes);
+  for (const std::string_view value : values)
+    serde_internal::AppendMember(ToBytes(is_left).append(value), &bytes);
   return bytes;
 }
 

@@ -10,8 +10,8 @@
 
 #include "absl/status/statusor.h"
 #include "eventlog/record.h"
+#include "eventlog/serde.h"
 #include "eventlog/streams/internal/held_results.h"
-#include "eventlog/streams/serde.h"
 
 namespace eventlog::inline v1 {
 namespace streams_internal {

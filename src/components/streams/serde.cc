@@ -1,4 +1,4 @@
-#include "eventlog/streams/serde.h"
+#include "eventlog/serde.h"
 
 #include "base/error.h"
 #include "eventlog/streams/internal/functions.h"

@@ -6,7 +6,7 @@
 
 #include "absl/time/time.h"
 #include "base/error.h"
-#include "eventlog/streams/serde.h"
+#include "eventlog/serde.h"
 
 namespace eventlog::inline v1::streams_internal {
 namespace {
@@ -16,7 +16,7 @@ constexpr int64_t kNoTimestamp = -1;
 
 void AppendNullable(BytesView bytes, std::string* block) {
   if (bytes.is_null()) return Serde<int32_t>::Serialize(kNullLength, block);
-  AppendMember(bytes.view(), block);
+  serde_internal::AppendMember(bytes.view(), block);
 }
 
 // Consumes the fields of a block. After the first invalid field, ok() is false and the results are
@@ -56,8 +56,8 @@ class BlockReader {
 
 std::string BeginStagedBlock(std::string_view topic, std::string_view topic_id) {
   std::string block;
-  AppendMember(topic, &block);
-  AppendMember(topic_id, &block);
+  serde_internal::AppendMember(topic, &block);
+  serde_internal::AppendMember(topic_id, &block);
   return block;
 }
 
@@ -69,7 +69,7 @@ void AppendToStagedBlock(const ProducerRecord& record, std::string* block) {
   AppendNullable(record.value, block);
   Serde<int32_t>::Serialize(static_cast<int32_t>(record.headers.size()), block);
   for (const Header& header : record.headers) {
-    AppendMember(header.key, block);
+    serde_internal::AppendMember(header.key, block);
     AppendNullable(header.value, block);
   }
 }

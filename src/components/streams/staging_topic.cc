@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/error.h"
-#include "eventlog/streams/serde.h"
+#include "eventlog/serde.h"
 #include "fmt/format.h"
 #include "streams/staged_block.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "eventlog/streams/serde.h"
+#include "eventlog/serde.h"
 
 namespace eventlog::inline v1::streams_internal {
 

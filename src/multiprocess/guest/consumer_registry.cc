@@ -150,7 +150,7 @@ Hello ConsumerRegistry::NewHello(uint64_t generation) {
   return {guest_, generation, States(), jobs_.ClaimFromOwner()};
 }
 
-std::optional<Report> ConsumerRegistry::TakeReport(bool with_polls, bool only_changed) {
+std::optional<Report> ConsumerRegistry::TakeReport(bool with_polls) {
   MutexLock lock(&mutex_);
   for (auto entry = consumers_.begin(); with_polls && entry != consumers_.end(); ++entry) {
     const Registration& consumer = *entry->second;
@@ -159,22 +159,17 @@ std::optional<Report> ConsumerRegistry::TakeReport(bool with_polls, bool only_ch
       changed_.insert(consumer.id());
     }
   }
-  if (!changed_.empty() && !only_changed) next_.consumers = States();
-  if (!only_changed) next_.closes.reset();
-  if (!changed_.empty() || next_.closes.has_value()) {
-    next_.consumers.emplace();
-    next_.removed.emplace();
+  if (changed_.empty() && !next_.closes && next_.number == 0 && next_.abandoned.empty()) {
+    return std::nullopt;
   }
   for (const int64_t id : std::exchange(changed_, {})) {
     const auto found = consumers_.find(id);
     if (found == consumers_.end() || found->second->is_refused_.load()) {
-      next_.removed->push_back(id);
+      next_.removed.push_back(id);
     } else {
-      next_.consumers->push_back(CurrentState(found->second));
+      next_.consumers.push_back(CurrentState(found->second));
     }
   }
-  if (!next_.consumers.has_value() && next_.number == 0 && next_.abandoned.empty())
-    return std::nullopt;
   return std::exchange(next_, {});
 }
 

@@ -85,9 +85,8 @@ class ConsumerRegistry {
   // Starts a session and returns its first message.
   Hello NewHello(uint64_t generation);
   // Returns the changes since the last report, or nullopt if there are none. With `with_polls`, a
-  // member's new last-poll time counts as a change. With `only_changed`, the report uses
-  // Report::removed.
-  std::optional<Report> TakeReport(bool with_polls, bool only_changed);
+  // member's new last-poll time counts as a change.
+  std::optional<Report> TakeReport(bool with_polls);
   // Applies a notification from the owner. `looked` is the result of loading the committed offsets
   // that its assignment changes depend on. If it is an error, the affected consumers fail with it.
   void Apply(const Notification& notification, const absl::Status& looked);

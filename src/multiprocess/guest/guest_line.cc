@@ -9,12 +9,11 @@
 namespace eventlog::inline v1::internal::multiprocess {
 
 GuestLine::GuestLine(std::unique_ptr<Channel> channel, std::shared_ptr<SharedMemory> memory,
-                     bool has_mailboxes, int64_t owner, Revision revision)
+                     bool has_mailboxes, int64_t owner)
     : channel_(std::move(channel)),
       mailboxes_(has_mailboxes ? Mailboxes::In(*memory) : nullptr),
       page_(std::move(memory), has_mailboxes ? sizeof(Mailboxes) : 0),
       owner_(owner),
-      revision_(revision),
       last_used_ns_(MonotonicNs()) {}
 
 std::optional<std::string_view> GuestLine::Send(const Request& request) {

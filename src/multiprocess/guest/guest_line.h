@@ -21,10 +21,9 @@ class GuestLine {
  public:
   // With `has_mailboxes`, they are at the end of `memory`.
   GuestLine(std::unique_ptr<Channel> channel, std::shared_ptr<SharedMemory> memory,
-            bool has_mailboxes, int64_t owner, Revision revision);
+            bool has_mailboxes, int64_t owner);
 
   int64_t owner() const { return owner_; }
-  Revision revision() const { return revision_; }
   Channel* channel() { return channel_.get(); }
   ReceiptPage* page() { return &page_; }
   int64_t last_used_ns() const { return last_used_ns_; }
@@ -49,7 +48,6 @@ class GuestLine {
   Mailboxes* const mailboxes_;  // may be null; page_ keeps them mapped
   ReceiptPage page_;
   const int64_t owner_;
-  const Revision revision_;
   std::string mail_;
   std::array<History, std::variant_size_v<Request>> histories_;
   std::size_t type_ = 0;  // of the last request

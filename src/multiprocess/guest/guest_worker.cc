@@ -16,7 +16,7 @@ absl::StatusOr<std::vector<GuestJob>> GuestWorker::Take() {
   // Clear the flag before the request, so that a notification that arrives during it is not lost.
   registration_->SetHasJobs(false);
   bool has_begun = false;
-  absl::StatusOr<Reply> reply = link_->Ask(request, 0, &wait, [&](Revision) {
+  absl::StatusOr<Reply> reply = link_->Ask(request, 0, &wait, [&] {
     held->BeginTake();  // not earlier, because Ask may wait for the next owner
     has_begun = true;
     return absl::OkStatus();

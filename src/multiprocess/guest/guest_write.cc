@@ -33,9 +33,13 @@ void GuestWrite::SetRecord(std::size_t index, const TopicState& topic, ProducerR
   Set(index, WriteElements::Record{RefOfTopic(topic), record});
 }
 
-absl::Status GuestWrite::PrepareFor(Revision revision, const Fences& fences) {
-  auto& write = std::get<WriteElements>(request_);
-  for (const ConsumerGroupMetadata& member : fencing_.members) {
+void GuestWrite::SetFencing(WriteElements::Fencing fencing) {
+  std::get<WriteElements>(request_).fencing = std::move(fencing);
+}
+
+absl::Status GuestWrite::CheckNotRevoked(const Fences& fences) const {
+  const auto& write = std::get<WriteElements>(request_);
+  for (const ConsumerGroupMetadata& member : write.fencing.members) {
     EVENTLOG_RETURN_IF_ERROR(fences.CheckNotRevoked(member));
   }
   for (std::size_t i = 0; i < size_; ++i) {
@@ -44,9 +48,6 @@ absl::Status GuestWrite::PrepareFor(Revision revision, const Fences& fences) {
     const absl::Status allowed = fences.CheckNotRevoked(commit->group);
     if (!allowed.ok()) return WithFailedIndex(allowed, i);
   }
-  write.fencing.reset();
-  const bool has_checks = !fencing_.members.empty() || !fencing_.topics.empty();
-  if (has_checks && revision >= Revision::kFencing) write.fencing.emplace(fencing_);
   return absl::OkStatus();
 }
 

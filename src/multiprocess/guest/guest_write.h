@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -30,10 +29,10 @@ class GuestWrite {
   void SetRecord(std::size_t index, const TopicState& topic, ProducerRecord record,
                  int32_t partition);
 
-  void SetFencing(WriteElements::Fencing fencing) { fencing_ = std::move(fencing); }
+  void SetFencing(WriteElements::Fencing fencing);
 
-  // Fails like Fences::CheckNotRevoked. Omits the checks that the owner does not support.
-  absl::Status PrepareFor(Revision revision, const Fences& fences);
+  // Fails like Fences::CheckNotRevoked.
+  absl::Status CheckNotRevoked(const Fences& fences) const;
   const Request& request() const { return request_; }
   // Converts the FailedIndex of the owner's error to the index of the caller's element.
   absl::Status WithCallerIndex(const absl::Status& error) const;
@@ -41,7 +40,6 @@ class GuestWrite {
  private:
   const std::size_t size_;
   Request request_;
-  WriteElements::Fencing fencing_;
   // For each version check that follows the caller's elements, the index of its record.
   std::vector<std::size_t> checked_records_;
 };

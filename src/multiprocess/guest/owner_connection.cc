@@ -38,7 +38,8 @@ absl::StatusOr<int64_t> ReadGreeting(std::string_view message, const Channel& fr
     return MakeError(
         ErrorReason::kLocked,
         fmt::format(
-            "the owner of the log, {}, uses {}, but this version of eventlog uses protocol {}",
+            "the owner of the log, {}, uses {}, but this version of eventlog uses protocol {}; "
+            "stop all processes of the log, then upgrade them together",
             NameOfPeer(from), its, kProtocol));
   }
   if (greeting.refusal.ok()) return greeting.owner;

@@ -73,9 +73,7 @@ absl::Status OwnerLink::Wait::Tick(bool has_begun) {
 
 bool OwnerLink::Wait::HasProgressed(bool has_begun) const {
   if (link_->is_recovering_) return true;
-  if (has_begun) return link_->owner_.id == link_->guest_ || link_->message_ns_ > last_tick_ns_;
-  // An owner without the extensions begins no request while it executes another.
-  return !link_->owner_.is_extended && link_->greeting_ns_ > last_tick_ns_;
+  return has_begun && (link_->owner_.id == link_->guest_ || link_->message_ns_ > last_tick_ns_);
 }
 
 absl::Status OwnerLink::Wait::CheckTimeout() const {
@@ -111,7 +109,7 @@ absl::StatusOr<Reply> OwnerLink::Ask(const Request& request, std::size_t parts, 
                                      Prepare prepare) {
   absl::StatusOr<Line> line = TakeLine(parts, wait);
   if (!line.ok()) return WithOutcome(line.status(), wait->has_begun_);
-  const absl::Status prepared = prepare((*line)->revision());
+  const absl::Status prepared = prepare();
   absl::StatusOr<Reply> reply = prepared.ok() ? Exchange(request, line->get(), wait) : prepared;
   MutexLock lock(&mutex_);
   const bool is_idle = !prepared.ok() || (reply.ok() && reply->response.has_value());
@@ -236,7 +234,7 @@ absl::StatusOr<OwnerLink::Line> OwnerLink::Connect(const Owner& owner, std::size
   const std::size_t receipt_bytes = RoundUp(ReceiptPage::BytesFor(parts), kPageBytes);
   // A limit on the size of files (RLIMIT_FSIZE) also applies to shared memory.
   const bool has_mailboxes =
-      owner.is_extended && std::cmp_less_equal(receipt_bytes + sizeof(Mailboxes), FileSizeLimit());
+      std::cmp_less_equal(receipt_bytes + sizeof(Mailboxes), FileSizeLimit());
   std::optional<OwnedDescriptor> descriptor;
   EVENTLOG_ASSIGN_OR_RETURN(
       auto memory,
@@ -252,22 +250,17 @@ absl::StatusOr<OwnerLink::Line> OwnerLink::Connect(const Owner& owner, std::size
     return gone;
   }
   EVENTLOG_RETURN_IF_ERROR(greeted.status());
-  LineHello hello = {guest_};
-  if (has_mailboxes) hello.has_mailboxes = true;
-  channel->Send(FirstMessage(hello), descriptor->get());
+  channel->Send(FirstMessage(LineHello{guest_, has_mailboxes}), descriptor->get());
   EVENTLOG_ASSIGN_OR_RETURN(message, Await(channel.get(), owner.id, nullptr, wait));
   Response response;
   if (!message.has_value() || !Decode(*message, &response)) return gone;
   if (!response.status.ok()) {
     MutexLock lock(&mutex_);
-    if (!response.stored.empty()) told_to_wait_at_ = absl::Nanoseconds(MonotonicNs());
+    if (response.is_queued) told_to_wait_at_ = absl::Nanoseconds(MonotonicNs());
     return Annotate(response.status, "the owner of the log, " + NameOfPeer(*channel));
   }
-  const Revision revision = !response.stored.empty() ? static_cast<Revision>(response.stored[0])
-                            : owner.is_extended      ? Revision::kChangeTable
-                                                     : Revision::kFirst;
-  return std::make_unique<GuestLine>(std::move(channel), std::move(memory), has_mailboxes, owner.id,
-                                     revision);
+  return std::make_unique<GuestLine>(std::move(channel), std::move(memory), has_mailboxes,
+                                     owner.id);
 }
 
 bool OwnerLink::has_owner() const {
@@ -310,11 +303,10 @@ void OwnerLink::SetRecovering(bool is_recovering) {
   is_recovering_ = is_recovering;
 }
 
-void OwnerLink::NoteMessage(int64_t owner, bool is_greeting) {
+void OwnerLink::NoteMessage(int64_t owner) {
   MutexLock lock(&mutex_);
   if (owner == 0 || owner != owner_.id) return;
   message_ns_ = MonotonicNs();
-  if (is_greeting) greeting_ns_ = message_ns_;
 }
 
 void OwnerLink::CloseIdleLines(absl::Duration age) {

@@ -35,9 +35,8 @@ class OwnerLink {
  public:
   class Wait;
   struct Owner {
-    int64_t id = 0;            // 0 if there is none
-    bool is_extended = false;  // it knows the protocol's extensions
-    std::string name = {};     // "process 4711"
+    int64_t id = 0;         // 0 if there is none
+    std::string name = {};  // "process 4711"
   };
 
   // Setting the event wakes the monitor thread, which watches the owner. The pointers must outlive
@@ -51,9 +50,9 @@ class OwnerLink {
   // maximum number of partitions that the request appends to. Fails like Wait::Tick and
   // OwnerClient::CheckWritable; the error message states whether the change may have been applied.
   // `prepare` runs right before the request is sent, when this guest has registered its consumers
-  // with the owner. It may change the request, or return an error to prevent it from being sent.
-  using Prepare = absl::FunctionRef<absl::Status(Revision)>;
-  static absl::Status SendAsIs(Revision /*revision*/) { return absl::OkStatus(); }
+  // with the owner. If it returns an error, the request is not sent.
+  using Prepare = absl::FunctionRef<absl::Status()>;
+  static absl::Status SendAsIs() { return absl::OkStatus(); }
   absl::StatusOr<Reply> Ask(const Request& request, std::size_t parts, Wait* wait,
                             Prepare prepare = SendAsIs) EVENTLOG_LOCKS(mutex_);
   // Returns whether there is an owner that has not failed a recent liveness probe.
@@ -72,7 +71,7 @@ class OwnerLink {
   // Calls do not time out while this process recovers the log to become its owner.
   void SetRecovering(bool is_recovering);
   // Records that a message has arrived from the process with this ID.
-  void NoteMessage(int64_t owner, bool is_greeting);
+  void NoteMessage(int64_t owner);
   // See LinePool::Trim.
   void CloseIdleLines(absl::Duration age);
   // Stores the health status that the owner has reported for the log. Returns whether the previous
@@ -126,9 +125,8 @@ class OwnerLink {
   mutable Mutex mutex_;
   CondVar all_left_;
   Owner owner_ ABSL_GUARDED_BY(mutex_);
-  // When the last message and the last Greeting from owner_ arrived.
+  // When the last message from owner_ arrived.
   int64_t message_ns_ ABSL_GUARDED_BY(mutex_) = 0;
-  int64_t greeting_ns_ ABSL_GUARDED_BY(mutex_) = 0;
   bool is_recovering_ ABSL_GUARDED_BY(mutex_) = false;
   LinePool lines_ ABSL_GUARDED_BY(mutex_);
   absl::Duration told_to_wait_at_ ABSL_GUARDED_BY(mutex_) = -absl::InfiniteDuration();

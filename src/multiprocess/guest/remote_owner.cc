@@ -12,7 +12,6 @@
 #include "engine/topics/topic_state.h"
 #include "fmt/format.h"
 #include "multiprocess/guest/guest_worker.h"
-#include "multiprocess/protocol/request_traits.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 namespace {
@@ -172,13 +171,7 @@ absl::Status RemoteOwner::AppendAll(const TopicState& topic, absl::Span<const in
 }
 
 absl::StatusOr<Reply> RemoteOwner::Change(const Request& request) {
-  const auto check_revision = [&request](Revision revision) {
-    if (revision >= TraitsOf(request).since) return absl::OkStatus();
-    return absl::UnimplementedError(
-        "the process that owns the log runs an earlier release of eventlog, which does not support "
-        "this call; restart it with this release");
-  };
-  return Change(request, check_revision, /*parts=*/1, WaitPolicy::kForCall);
+  return Change(request, OwnerLink::SendAsIs, /*parts=*/1, WaitPolicy::kForCall);
 }
 
 absl::StatusOr<Reply> RemoteOwner::Change(const Request& request, OwnerLink::Prepare prepare,
@@ -268,9 +261,7 @@ absl::Status RemoteOwner::SendWrite(GuestWrite* write, std::vector<RecordMetadat
     const auto* const record = std::get_if<WriteElements::Record>(&element);
     if (record != nullptr) next_offsets[{record->topic.id, record->record.partition}] = 0;
   }
-  const auto prepare = [&](Revision revision) {
-    return write->PrepareFor(revision, *engine_->memberships()->fences());
-  };
+  const auto prepare = [&] { return write->CheckNotRevoked(*engine_->memberships()->fences()); };
   const absl::StatusOr<Reply> reply =
       Change(write->request(), prepare, next_offsets.size() + kOwnParts, wait_policy);
   if (!reply.ok()) return write->WithCallerIndex(reply.status());
@@ -442,39 +433,30 @@ absl::Status RemoteOwner::Release(const HeldRecord& job, const ShareRetries& ret
 absl::Status RemoteOwner::Reject(const HeldRecord& job, const RecordView& /*record*/,
                                  std::string_view dead_letter_topic, const Rejection& why) {
   EVENTLOG_ASSIGN_OR_RETURN(const JobRef ref, RefOf(job));
-  RejectJob request = {ref, std::string(dead_letter_topic), std::string(why.reason)};
-  if (!why.details.empty()) request.details.emplace(why.details);
-  absl::Status rejected = Change(request).status();
-  if (absl::IsUnimplemented(rejected) && request.details.has_value()) {  // an earlier release
-    request.details.reset();
-    rejected = Change(request).status();
-  }
-  if (rejected.ok()) consumers_->jobs()->Forget(ref);
-  return rejected;
+  const RejectJob request = {ref, std::string(dead_letter_topic), std::string(why.reason),
+                             std::string(why.details)};
+  EVENTLOG_RETURN_IF_ERROR(Change(request).status());
+  consumers_->jobs()->Forget(ref);
+  return absl::OkStatus();
 }
 
 absl::Status RemoteOwner::GiveBack(const HeldRecord& job, absl::Duration delay) {
   EVENTLOG_ASSIGN_OR_RETURN(const JobRef ref, RefOf(job));
-  GiveBackJob request = {ref};
-  if (delay > absl::ZeroDuration()) request.delay.emplace(delay);
-  const absl::Status given = Change(request).status();
-  // An owner of an earlier release counts the delivery.
-  if (absl::IsUnimplemented(given)) return Release(job, {.backoff_ms = 0}, delay);
-  if (given.ok()) consumers_->jobs()->Forget(ref);
-  return given;
+  EVENTLOG_RETURN_IF_ERROR(Change(GiveBackJob{ref, delay}).status());
+  consumers_->jobs()->Forget(ref);
+  return absl::OkStatus();
 }
 
 absl::Status RemoteOwner::Exempt(const HeldRecord& job) {
   EVENTLOG_ASSIGN_OR_RETURN(const JobRef ref, RefOf(job));
-  const absl::Status exempted = Change(ExemptJob{ref}).status();
-  return absl::IsUnimplemented(exempted) ? absl::OkStatus() : exempted;
+  return Change(ExemptJob{ref}).status();
 }
 
 absl::StatusOr<std::vector<JobRange>> RemoteOwner::ListJobs(const JobQuery& query,
                                                             const TopicState& topic) {
   absl::StatusOr<Reply> reply = Change(multiprocess::ListJobs{RefOfTopic(topic), query});
   if (!reply.ok()) return reply.status();
-  return std::move(reply->response->unfinished).value_or(std::vector<JobRange>());
+  return std::move(reply->response->unfinished);
 }
 
 // If a failover interrupts the request, its retry does not count the jobs that were cancelled.

@@ -75,8 +75,7 @@ class RemoteOwner final : public OwnerClient {
   // number of partitions that the request appends to.
   absl::StatusOr<Reply> Change(const Request& request, OwnerLink::Prepare prepare,
                                std::size_t parts, WaitPolicy wait_policy);
-  // Like the above, for any request except WriteElements. Fails with Unimplemented if the owner's
-  // revision lacks it.
+  // Like the above, for any request except WriteElements.
   absl::StatusOr<Reply> Change(const Request& request);
   // Asks the new owner how many records of each receipt part were stored. See CountStored for the
   // special values.

@@ -90,8 +90,8 @@ absl::Status Session::TakeGreeting(std::string_view message) {
 absl::Status Session::TakeWelcome(std::string_view message) {
   Welcome welcome;
   if (!Decode(message, &welcome)) return MalformedMessage(*channel_);
-  if (welcome.refusal.has_value() && !welcome.refusal->ok()) {
-    return Annotate(*welcome.refusal, "the owner of the log, " + peer());
+  if (!welcome.refusal.ok()) {
+    return Annotate(welcome.refusal, "the owner of the log, " + peer());
   }
   const std::optional<OwnedDescriptor> descriptor = channel_->TakeDescriptor();
   channel_->RejectDescriptors();
@@ -157,8 +157,7 @@ void Session::SendReport() {
   const absl::Duration now = Clock::System()->Monotonic();
   const bool with_polls = now >= next_polls_;
   if (with_polls) next_polls_ = now + kBetweenPolls;
-  const std::optional<Report> report =
-      consumers_->TakeReport(with_polls, /*only_changed=*/changes_ != nullptr);
+  const std::optional<Report> report = consumers_->TakeReport(with_polls);
   if (!report.has_value() && (is_listening_ || now < next_listening_)) return;
   channel_->Send(report.value_or(Report()));
   is_listening_ = true;

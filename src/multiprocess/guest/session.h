@@ -47,7 +47,7 @@ class Session {
   uint64_t generation() const { return generation_; }
   int64_t owner() const { return owner_; }
   const std::shared_ptr<SharedMemory>& proof() const { return proof_; }
-  // Null if the owner has no change table. It then may not know the protocol's extensions either.
+  // Null if the owner has no change table.
   const std::shared_ptr<ChangeTable>& changes() const { return changes_; }
 
  private:

@@ -92,11 +92,11 @@ class AdminRequestVisitor {
   absl::Status operator()(const RejectJob& request) {
     EVENTLOG_ASSIGN_OR_RETURN(const HeldRecord job, FindJob(request.job, engine_));
     return WriteDeadLetter(engine_->queues(), job, request.dead_letter_topic,
-                           {request.reason, request.details.value_or("")}, receipt_);
+                           {request.reason, request.details}, receipt_);
   }
   absl::Status operator()(const GiveBackJob& request) {
     EVENTLOG_ASSIGN_OR_RETURN(const HeldRecord job, FindJob(request.job, engine_));
-    return engine_->queues()->GiveBack(job, request.delay.value_or(absl::ZeroDuration()));
+    return engine_->queues()->GiveBack(job, request.delay);
   }
   absl::Status operator()(const ExemptJob& request) {
     EVENTLOG_ASSIGN_OR_RETURN(const HeldRecord job, FindJob(request.job, engine_));
@@ -105,7 +105,7 @@ class AdminRequestVisitor {
   absl::Status operator()(const ListJobs& request) {
     EVENTLOG_ASSIGN_OR_RETURN(const auto topic,
                               engine_->topics().Find(request.topic.name, request.topic.id));
-    EVENTLOG_ASSIGN_OR_RETURN(response_->unfinished.emplace(),
+    EVENTLOG_ASSIGN_OR_RETURN(response_->unfinished,
                               engine_->local_mutations().ListJobs(request.query, *topic));
     return absl::OkStatus();
   }

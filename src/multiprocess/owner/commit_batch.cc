@@ -144,11 +144,9 @@ absl::Status CommitBatch::Prepare(const WriteElements& request, std::size_t room
     const absl::Status added = AddElement(request.elements[i], &writing->batch);
     if (!added.ok()) return WithFailedIndex(added, i);
   }
-  if (request.fencing.has_value()) {
-    for (const auto& member : request.fencing->members) writing->batch.ExpectMembership(member);
-    for (const auto& [name, id] : request.fencing->topics) {
-      EVENTLOG_RETURN_IF_ERROR(engine_->topics().Find(name, id).status());
-    }
+  for (const auto& member : request.fencing.members) writing->batch.ExpectMembership(member);
+  for (const auto& [name, id] : request.fencing.topics) {
+    EVENTLOG_RETURN_IF_ERROR(engine_->topics().Find(name, id).status());
   }
   BatchWrite& write =
       writing->write.emplace(engine_->local_mutations().write_environment(), writing->batch);

@@ -37,7 +37,7 @@ absl::Status BeginRequest(ServedLine* line, const Call& call) {
 absl::StatusOr<std::shared_ptr<SharedMemory>> MapLineMemory(
     const std::optional<OwnedDescriptor>& descriptor, const LineHello& hello) {
   if (!descriptor.has_value()) return ErrnoError(EMFILE, "receive a descriptor from", "a guest");
-  const std::size_t mailboxes = hello.has_mailboxes.value_or(false) ? sizeof(Mailboxes) : 0;
+  const std::size_t mailboxes = hello.has_mailboxes ? sizeof(Mailboxes) : 0;
   EVENTLOG_ASSIGN_OR_RETURN(
       auto memory,
       SharedMemory::Map(*descriptor, ReceiptPage::BytesFor(1) + mailboxes, kMaxPageBytes));
@@ -259,8 +259,7 @@ void GuestServer::AddLine(PolledChannel channel, const LineHello& hello) {
   const absl::Status admitted =
       lines_.MakeRoom(hello.guest, sessions_.size(), FreeDescriptors(kReserveForConnections));
   if (!admitted.ok()) {
-    return channel->Send(
-        Response{.status = admitted, .stored = {static_cast<int32_t>(Revision::kCurrent)}});
+    return channel->Send(Response{.status = admitted, .is_queued = true});
   }
   // If the thread cannot be started, one thread serves alone, and the next line retries.
   if (!stops_.load() && standby_thread_ == nullptr) {

@@ -42,7 +42,7 @@ ServedGuest::ServedGuest(GuestEnvironment environment, Hello hello, bool keeps_p
       server_(std::move(environment)),
       keeps_partitions_(keeps_partitions),
       process_(engine_->shares()) {
-  SetConsumers(std::move(hello.consumers), std::nullopt);
+  UpdateConsumers(std::move(hello.consumers), /*removed=*/{});
   for (auto& [id, consumer] : consumers_) {
     if (consumer.member != nullptr && keeps_partitions)
       consumer.member->Claim(consumer.state.member->owned);
@@ -63,7 +63,7 @@ ServedGuest::~ServedGuest() {
 
 void ServedGuest::Take(Report report) {
   is_listening_ = true;
-  is_closing_ = is_closing_ || report.closes.value_or(false);
+  is_closing_ = is_closing_ || report.closes;
   report_ = std::max(report_, report.number);
   for (const ShareHolder holder : report.let_go) {
     const auto held = held_.extract(holder);
@@ -75,24 +75,18 @@ void ServedGuest::Take(Report report) {
       return entry.second.take == take;
     });
   }
-  if (report.consumers.has_value()) {
-    SetConsumers(*std::move(report.consumers), std::move(report.removed));
+  if (!report.consumers.empty() || !report.removed.empty()) {
+    UpdateConsumers(std::move(report.consumers), report.removed);
   }
 }
 
 // --- Registrations
 
-void ServedGuest::SetConsumers(std::vector<RegistrationState> states,
-                               std::optional<std::vector<int64_t>> removed) {
+void ServedGuest::UpdateConsumers(std::vector<RegistrationState> states,
+                                  const std::vector<int64_t>& removed) {
   registration_.reset();
   ForgetAcknowledged();  // so that an unused queue can be dropped when its consumer leaves
-  if (removed.has_value()) {
-    for (const int64_t id : *removed) consumers_.erase(id);
-  } else {
-    std::set<int64_t> listed;
-    for (const RegistrationState& state : states) listed.insert(state.id);
-    std::erase_if(consumers_, [&](const auto& entry) { return !listed.contains(entry.first); });
-  }
+  for (const int64_t id : removed) consumers_.erase(id);
   for (RegistrationState& state : states) {
     Registration& consumer = consumers_[state.id];
     // Reuse the existing registration, unless the guest claims that the consumer has gained or lost

@@ -73,9 +73,7 @@ class ServedGuest {
     int64_t take = 0;  // number of its TakeJobs request; 0 if reclaimed
   };
 
-  // If `removed` is unset, `states` lists all consumers.
-  void SetConsumers(std::vector<RegistrationState> states,
-                    std::optional<std::vector<int64_t>> removed);
+  void UpdateConsumers(std::vector<RegistrationState> states, const std::vector<int64_t>& removed);
   // Adds newly registered consumers to their groups. After a failover, consumers that the previous
   // owner did not know are deferred until its guests have reconnected, because those have priority.
   void JoinAll();

@@ -13,12 +13,12 @@ ServedLine::ServedLine(PolledChannel channel, const LineHello& hello,
     : channel_(std::move(channel)),
       guest_(hello.guest),
       max_write_bytes_(options.max_write_bytes),
-      mailboxes_(hello.has_mailboxes.value_or(false) ? Mailboxes::In(*memory) : nullptr),
+      mailboxes_(hello.has_mailboxes ? Mailboxes::In(*memory) : nullptr),
       page_(std::move(memory), mailboxes_ == nullptr ? 0 : sizeof(Mailboxes)),
       last_used_ns_(MonotonicNs()) {
   // A request contains more than its records, such as a topic name for each element of a write.
   channel_->set_max_bytes(2 * static_cast<uint64_t>(max_write_bytes_) + (uint64_t{16} << 20));
-  Respond({.stored = {static_cast<int32_t>(Revision::kCurrent)}});
+  Respond({});
 }
 
 bool ServedLine::is_idle() const {

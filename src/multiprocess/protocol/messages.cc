@@ -107,7 +107,8 @@ auto FieldsOf(Wire, ListJobs& m) { return std::tie(m.topic, m.query); }
 auto FieldsOf(Wire, CancelJobs& m) { return std::tie(m.group, m.topic, m.partition, m.jobs); }
 auto FieldsOf(Wire, EraseRecords& m) { return std::tie(m.topic, m.offsets); }
 auto FieldsOf(Wire, Response& m) {
-  return std::tie(m.status, m.parts, m.stored, m.group, m.events, m.jobs, m.has_more, m.unfinished);
+  return std::tie(m.status, m.parts, m.stored, m.group, m.events, m.jobs, m.has_more, m.unfinished,
+                  m.is_queued);
 }
 
 template <typename Message>

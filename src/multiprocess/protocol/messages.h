@@ -9,11 +9,7 @@
 //
 // A message is encoded as its fields in declaration order. Numbers are varints, lists and strings
 // are length-prefixed, and a variant is prefixed with its index. Processes with different kProtocol
-// cannot share a log, so messages grow by Extension fields instead, and each addition has a
-// Revision.
-//
-// A shared log starts writing a new file format only one release after the first release that can
-// read it. Processes that run the previous release can then still become the owner.
+// cannot share a log. Raise it in every release that changes a message or the shared memory.
 #pragma once
 
 #include <cstdint>
@@ -35,32 +31,10 @@
 
 namespace eventlog::inline v1::internal::multiprocess {
 
-inline constexpr int64_t kProtocol = 1;
+inline constexpr int64_t kProtocol = 2;
 
-// What an owner supports within this protocol. Each revision includes the earlier ones.
-enum class Revision {
-  kFirst = 0,
-  // The owner attaches the descriptor of its ChangeTable to each Greeting. It knows mailboxes,
-  // incremental reports, and the requests from GiveBackJob on.
-  kChangeTable = 1,
-  // The owner states its revision in the response to a LineHello, because released guests reject a
-  // longer Greeting. It knows WriteElements::members.
-  kFencing = 2,
-  // It knows ExemptJob, and the extensions of RejectJob and GiveBackJob.
-  kDeployments = 3,
-  kCurrent = kDeployments,
-};
-
-// A trailing field of a message, which is encoded only if it is set. A guest must not set it for an
-// owner whose Revision predates the field. An owner sets it only in response to a request that is
-// an extension itself.
-template <typename T>
-struct Extension : std::optional<T> {
-  using std::optional<T>::optional;
-};
-
-// The owner's first message on every connection. Its encoding is the same in every protocol
-// version.
+// The owner's first message on every connection. Sent with the descriptor of its ChangeTable, if it
+// has one. The encoding is the same in every protocol version, so that a mismatch can be reported.
 struct Greeting {
   int64_t protocol = kProtocol;
   int64_t owner = 0;          // random ID that a process picks when it opens the log
@@ -121,20 +95,16 @@ struct Hello {
 struct Welcome {
   int64_t log_ms = 0;             // the log's current time
   bool keeps_partitions = false;  // members keep the partitions listed in Hello
-  // Why the guest is rejected; no descriptor is sent then. A guest that predates the field fails
-  // too, with a less precise error.
-  Extension<absl::Status> refusal = {};
+  absl::Status refusal = {};      // if not OK, why the guest is rejected; no descriptor is sent
 };
 
 struct Report {
   int64_t number = 0;  // if above 0, the owner must confirm it immediately
-  // Set if any has changed. It has only the changed ones if `removed` is set, and otherwise all.
-  std::optional<std::vector<RegistrationState>> consumers = {};
-  std::vector<ShareHolder> let_go = {};          // holders that abandoned their jobs
-  std::vector<int64_t> abandoned = {};           // TakeJobs requests whose response was lost
-  Extension<std::vector<int64_t>> removed = {};  // IDs of consumers
-  Extension<bool> closes =
-      {};  // the guest closes its log, so its jobs are not lost; needs `removed`
+  std::vector<RegistrationState> consumers = {};  // the new and changed ones
+  std::vector<ShareHolder> let_go = {};           // holders that abandoned their jobs
+  std::vector<int64_t> abandoned = {};            // TakeJobs requests whose response was lost
+  std::vector<int64_t> removed = {};              // IDs of consumers
+  bool closes = false;  // the guest closes its log, so its jobs are not lost
 };
 
 // An update for one consumer. It also confirms the consumer's registration.
@@ -161,7 +131,7 @@ struct Notification {
 // Sent with the descriptor of a ReceiptPage.
 struct LineHello {
   int64_t guest = 0;
-  Extension<bool> has_mailboxes = {};  // the page is followed by Mailboxes
+  bool has_mailboxes = false;  // the page is followed by Mailboxes
 };
 using FirstMessage = std::variant<Hello, LineHello>;
 
@@ -198,7 +168,7 @@ struct WriteElements {
     BytesView key = {};
     int64_t version = 0;
   };
-  // See WriteBatchState::BeginManaged. Every owner that can open a managed topic knows it.
+  // See WriteBatchState::BeginManaged.
   struct Managed {
     TopicRef topic = {};
     ManagedCondition condition = {};
@@ -210,7 +180,7 @@ struct WriteElements {
   using Element = std::variant<Record, Commit, Version, JobRef, Managed>;
   int64_t wall_ms = 0;
   std::vector<Element> elements = {};
-  Extension<Fencing> fencing = {};
+  Fencing fencing = {};
 };
 
 struct CountStored {
@@ -268,11 +238,11 @@ struct RejectJob {
   JobRef job = {};
   std::string dead_letter_topic = {};
   std::string reason = {};
-  Extension<std::string> details = {};
+  std::string details = {};
 };
 struct GiveBackJob {
   JobRef job = {};
-  Extension<absl::Duration> delay = {};
+  absl::Duration delay = {};
 };
 struct ExemptJob {
   JobRef job = {};
@@ -299,15 +269,14 @@ using Request = std::variant<AppendRecords, WriteElements, CountStored, OpenTopi
 // The response to a Request. The offsets of appended records are in the connection's ReceiptPage.
 struct Response {
   absl::Status status = {};
-  std::vector<absl::Status> parts = {};  // AppendRecords
-  // CountStored. CancelJobs: their number. LineHello: the owner's Revision, also if the guest must
-  // wait for its turn and retry.
-  std::vector<int32_t> stored = {};
+  std::vector<absl::Status> parts = {};        // AppendRecords
+  std::vector<int32_t> stored = {};            // CountStored. CancelJobs: their number
   GroupDescription group = {};                 // DescribeGroup
   std::vector<EventQueue::Event> events = {};  // raised by RunMaintenance or CompactTopic
   std::vector<GuestJob> jobs = {};             // TakeJobs, together with has_more
   bool has_more = false;
-  Extension<std::vector<JobRange>> unfinished = {};  // ListJobs
+  std::vector<JobRange> unfinished = {};  // ListJobs
+  bool is_queued = false;  // a rejected LineHello: the guest must retry until its turn comes
 };
 
 // Instantiated for Greeting, FirstMessage, Welcome, Report, Notification, Request and Response.

@@ -19,7 +19,6 @@ struct RequestTraits {
   // Whether it relies on the partitions or jobs of its guest, which the guest must keep until it
   // ends.
   bool uses_session = false;
-  Revision since = Revision::kFirst;
 };
 
 struct TraitsOfRequest {
@@ -29,26 +28,12 @@ struct TraitsOfRequest {
   // It moves to its own thread if it must write a dead letter.
   RequestTraits operator()(const TakeJobs&) const { return {Execution::kImmediate, true}; }
   RequestTraits operator()(const ReleaseJob&) const { return {Execution::kImmediate}; }
-  RequestTraits operator()(const GiveBackJob& request) const {
-    return {Execution::kImmediate, false,
-            request.delay.has_value() ? Revision::kDeployments : Revision::kChangeTable};
-  }
-  RequestTraits operator()(const ExemptJob&) const {
-    return {Execution::kImmediate, false, Revision::kDeployments};
-  }
-  RequestTraits operator()(const RejectJob& request) const {
-    return {Execution::kOwnThread, false,
-            request.details.has_value() ? Revision::kDeployments : Revision::kFirst};
-  }
-  RequestTraits operator()(const ListJobs&) const {
-    return {Execution::kOwnThread, false, Revision::kChangeTable};
-  }
-  RequestTraits operator()(const CancelJobs&) const {
-    return {Execution::kOwnThread, false, Revision::kChangeTable};
-  }
-  RequestTraits operator()(const EraseRecords&) const {
-    return {Execution::kOwnThread, false, Revision::kChangeTable};
-  }
+  RequestTraits operator()(const GiveBackJob&) const { return {Execution::kImmediate}; }
+  RequestTraits operator()(const ExemptJob&) const { return {Execution::kImmediate}; }
+  RequestTraits operator()(const RejectJob&) const { return {Execution::kOwnThread}; }
+  RequestTraits operator()(const ListJobs&) const { return {Execution::kOwnThread}; }
+  RequestTraits operator()(const CancelJobs&) const { return {Execution::kOwnThread}; }
+  RequestTraits operator()(const EraseRecords&) const { return {Execution::kOwnThread}; }
   RequestTraits operator()(const CountStored&) const { return {Execution::kOwnThread}; }
   RequestTraits operator()(const OpenTopic&) const { return {Execution::kOwnThread}; }
   RequestTraits operator()(const AlterTopic&) const { return {Execution::kOwnThread}; }

@@ -21,7 +21,6 @@
 #include "base/uuid.h"
 #include "eventlog/record.h"
 #include "format/record.h"
-#include "multiprocess/protocol/messages.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 
@@ -64,10 +63,6 @@ class WireWriter {
   template <typename T>
   void Put(const std::optional<T>& value) {
     Put(value.has_value());
-    if (value.has_value()) Put(*value);
-  }
-  template <typename T>
-  void Put(const Extension<T>& value) {
     if (value.has_value()) Put(*value);
   }
   template <typename... Kinds>
@@ -137,10 +132,6 @@ class WireReader {
   template <typename T>
   void Get(std::optional<T>& value) {
     if (Read<bool>()) Get(value.emplace(T()));
-  }
-  template <typename T>
-  void Get(Extension<T>& value) {
-    if (from_.remaining() > 0) Get(value.emplace(T()));
   }
   template <typename... Kinds>
   void Get(std::variant<Kinds...>& value) {

@@ -46,7 +46,6 @@ Problems CheckTestNames(const Tree& tree);
 // documents.cc
 Problems CheckLinks(const Tree& tree);
 Problems CheckNamedPaths(const Tree& tree);
-Problems CheckNamedCommits(const Tree& tree);
 Problems CheckErrorsAreExplained(const Tree& tree);
 
 // public_comments.cc

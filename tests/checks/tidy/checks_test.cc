@@ -324,13 +324,6 @@ TEST_CASE("lint reports a mentioned path that does not exist", "[tidy]") {
   CHECK(found("src/log/a.h", "f(\"docs/format.md\");").empty());
 }
 
-TEST_CASE("lint reports a commit in a guide or a public header", "[tidy]") {
-  CHECK_FALSE(Found(CheckNamedCommits, "docs/a.md", "since 4c7c82a, it").empty());
-  CHECK_FALSE(Found(CheckNamedCommits, "include/eventlog/a.h", "// of e746be48").empty());
-  CHECK(Found(CheckNamedCommits, "docs/upgrading.md", "since 4c7c82a").empty());
-  CHECK(Found(CheckNamedCommits, "docs/a.md", "1000000 defaced 0x4c7c82a").empty());
-}
-
 TEST_CASE("lint reports an unreached.txt entry whose source line no longer exists", "[tidy]") {
   const Tree tree = {{"src/log/a.cc", "void F() {\n  if (one) return;\n}\n"}};
   const auto found = [&](const std::string& rows) {

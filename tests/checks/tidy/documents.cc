@@ -174,29 +174,6 @@ Problems CheckNamedPaths(const Tree& tree) {
   return problems;
 }
 
-// A commit is a word of seven or eight hexadecimal digits that has both letters and digits.
-Problems CheckNamedCommits(const Tree& tree) {
-  Problems problems;
-  for (const SourceFile& file : tree) {
-    const bool is_page = file.path.ends_with(".md");
-    if (!is_page && !file.path.starts_with("include/")) continue;
-    if (file.path == "docs/upgrading.md" || file.path == "docs/format.md") continue;
-    const std::string text = is_page ? Prose(file.text) : SplitSource(file.text).comments;
-    for (std::size_t at = 0, end = 0; at < text.size(); at = ++end) {
-      while (end < text.size() && IsWordCharacter(text[end])) ++end;
-      const std::string word = text.substr(at, end - at);
-      if ((word.size() == 7 || word.size() == 8) &&
-          word.find_first_not_of("0123456789abcdef") == kNone &&
-          word.find_first_of("0123456789") != kNone && word.find_first_of("abcdef") != kNone) {
-        problems.push_back(
-            Problem(file.path, LineOf(text, at),
-                    "only docs/upgrading.md and docs/format.md name commits: " + word));
-      }
-    }
-  }
-  return problems;
-}
-
 // The reasons are the lines "  kLocked = 88," of errors.h. kNone is not an error, and reserved
 // reasons are never returned.
 Problems CheckErrorsAreExplained(const Tree& tree) {

@@ -50,9 +50,6 @@ TEST_CASE("no link in a document is dead", "[tidy]") { Holds(CheckLinks); }
 TEST_CASE("every path that a document or comment names exists", "[tidy]") {
   Holds(CheckNamedPaths);
 }
-TEST_CASE("only the upgrade page and the format name commits", "[tidy]") {
-  Holds(CheckNamedCommits);
-}
 TEST_CASE("every error reason is documented in docs/operations.md", "[tidy]") {
   Holds(CheckErrorsAreExplained);
 }

@@ -1,8 +1,10 @@
 #include "replication/messages.h"
 
 #include "base/checksum.h"
+#include "components/replication/machines.h"
 #include "eventlog/errors.h"
 #include "support/catch.h"
+#include "support/golden.h"
 
 namespace eventlog::test {
 namespace {
@@ -54,6 +56,37 @@ TEST_CASE("a replication message with a valid checksum but invalid fields is rej
   const std::size_t count_at = kFields + 8 + 16 + 16;
   CHECK_FALSE(internal::DecodePullResponse(Changed(response, count_at + 3, 0x7f)).ok());
   CHECK_FALSE(internal::DecodeLeadership(Encode(Leadership{0, 1, 2, {5, 5}})).ok());
+}
+
+TEST_CASE("a message of another replication protocol is rejected with both versions",
+          "[replication]") {
+  const int protocol = GENERATE(1, 3);
+  const absl::Status status =
+      internal::DecodePull(Changed(Encode(kPull), 0, static_cast<char>(protocol))).status();
+  CHECK(ReasonOf(status) == ErrorReason::kNewerFormat);
+  CHECK_THAT(status.ToString(),
+             Catch::Contains("uses protocol " + std::to_string(protocol) +
+                             " cannot replicate with one that uses protocol 2; stop all replicas"));
+}
+
+TEST_CASE("a leader responds to a fetch of another protocol with a message of its own protocol",
+          "[replication]") {
+  Machines machines;
+  Replica leader = machines.Open(&machines.disks[0], "a");
+  REQUIRE(leader.AwaitLeadership(absl::Seconds(10)).ok());
+  absl::StatusOr<std::string> response;
+  machines.network.Node("b").transport->Call(
+      "a", Changed(Encode(kPull), 0, 1),
+      [&](absl::StatusOr<std::string> bytes) { response = std::move(bytes); });
+  machines.Run(leader, absl::Seconds(1));
+  REQUIRE(response.ok());
+  CHECK(internal::DecodePullResponse(*response).value() == PullResponse());
+}
+
+TEST_CASE("the leadership record that earlier releases stored stays readable",
+          "[replication][promise:released-formats]") {
+  CHECK(internal::DecodeLeadership(OldGolden("leadership", 1)).value() == kLeadership);
+  CHECK(Golden("leadership", Encode(kLeadership)) == Encode(kLeadership));
 }
 
 }  // namespace

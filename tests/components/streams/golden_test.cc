@@ -50,16 +50,16 @@ struct GoldenLog {
   Text Save(const char* topic) {
     Text file;
     for (const RecordView& record : Read(topic)) {
-      streams_internal::AppendMember(ToBytes(absl::ToUnixMillis(record.timestamp())), &file);
-      streams_internal::AppendMember(record.key(), &file);
-      streams_internal::AppendMember(record.value(), &file);
+      serde_internal::AppendMember(ToBytes(absl::ToUnixMillis(record.timestamp())), &file);
+      serde_internal::AppendMember(record.key(), &file);
+      serde_internal::AppendMember(record.value(), &file);
     }
     return file;
   }
   void Load(const char* topic, const Text& file) {
     std::string_view rest = file;
     const auto field = [&rest] {
-      const auto member = streams_internal::TakeMember(&rest);
+      const auto member = serde_internal::TakeMember(&rest);
       REQUIRE((member.ok() && member->has_value()));
       return **member;
     };

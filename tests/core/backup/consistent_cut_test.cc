@@ -11,8 +11,6 @@
 #include <vector>
 
 #include "backup/backup.h"
-#include "backup/referenced_ends.h"
-#include "base/bytes.h"
 #include "client/handle_access.h"
 #include "engine/engine.h"
 #include "engine/topics/topic_state.h"
@@ -21,7 +19,6 @@
 #include "format/arena_chunk.h"
 #include "format/file_names.h"
 #include "format/record.h"
-#include "format/transactions.h"
 #include "support/catch.h"
 #include "support/temp_dir.h"
 #include "support/worlds.h"
@@ -248,27 +245,6 @@ TEST_CASE("a backup includes the output of a job that is accepted during a check
   Log copy = test::OpenLog({.directory = place / "copy"});
   CHECK(CommittedBy(copy, "workers") == 2);
   CHECK(EndOf(&copy, "output") == 2);
-}
-
-// Reproduces what a released version writes: a commit in the journal, and the records in a segment.
-TEST_CASE("a backup includes the records below a committed offset even without watermark notes",
-          "[backup]") {
-  MemoryFileSystem files;
-  Log log = test::OpenLog({.directory = "log", .background_thread = false, .file_system = &files});
-  const Topic topic = *log.CreateTopic("t");
-  const TopicPartitionOffset read = {"t", 0, 1};
-  REQUIRE(log.AlterOffsets("g", {&read, 1}).ok());
-  const auto append_first = [&](absl::FunctionRef<void()> read_journal) {
-    AppendBy(Route::kKafkaBatch, log, topic);
-    read_journal();
-  };
-  REQUIRE(BackUp({.file_system = &files,
-                  .log_directory = "log",
-                  .directory = "copy",
-                  .hold_metadata = append_first})
-              .ok());
-  Log copy = test::OpenLog({.directory = "copy", .file_system = &files});
-  CHECK(EndOf(&copy, "t") == 1);
 }
 
 TEST_CASE("a committed offset beyond the log end does not make a backup split an atomic write",
@@ -502,23 +478,6 @@ TEST_CASE("large Kafka batches to a single partition write no watermark notes to
   AppendBy(Route::kKafkaBatch, log, second);
   CHECK(journal_calls == std::vector<std::string>{"WriteAt"});
   files.Heal();
-}
-
-TEST_CASE("the decided state of a transaction references its end offsets", "[backup]") {
-  std::string state;
-  AppendLe<uint16_t>(&state, 1);  // the version
-  state.resize(53);               // the fields before the partition list
-  AppendLe<uint32_t>(&state, 1);
-  AppendString(&state, "t");
-  AppendLe<int32_t>(&state, 3);
-  AppendLe<int64_t>(&state, 42);
-  const ProducerRecord record = {.key = "transactional-id", .value = state};
-  std::string encoded(EncodedRecordBytes(record, 0, 0), '\0');
-  EncodeRecord(encoded.data(), record, 0, 0);
-  const CatalogFile catalog = {
-      .topics = {{.id = 1, .name = "t"}, {.id = 2, .name = std::string(kTransactionStateTopic)}}};
-  const JournalFrame frame = {.topic_id = 2, .record_count = 1, .records = encoded};
-  CHECK(FindReferencedEnds(catalog, {&frame, 1})->at({1, 3}) == 42);
 }
 
 }  // namespace

@@ -424,37 +424,5 @@ TEST_CASE("checkpointed offsets survive corruption of __consumer_offsets",
   }
 }
 
-// Encodes the checkpoint in format version 1.
-std::string AsVersion1(const Checkpoint& checkpoint) {
-  const std::string now = EncodeCheckpoint(checkpoint);
-  std::string body;
-  for (std::size_t i = 0; i < checkpoint.partitions.size(); ++i) {
-    body += now.substr(kCheckpointHeaderBytes + i * kCheckpointEntryBytes, 40);
-  }
-  std::string bytes = now.substr(0, 72) + std::string(16, '\0') + body;
-  StoreLe(bytes.data() + 72, Hash64(body));
-  FinishHeader(bytes.data(), {"checkpoint", kCheckpointFormat.magic, 1, 88}, 0);
-  return bytes;
-}
-
-TEST_CASE("a log with a version 1 checkpoint rebuilds its offsets from the commit records",
-          "[engine]") {
-  Disk disk;
-  {
-    Log log = disk.Open();
-    Commit(&log, "g", 5, 10);
-    REQUIRE(log.Close().ok());
-  }
-  const auto checkpoint = ReadCheckpoint(&disk.memory, "log");
-  REQUIRE(checkpoint.ok());
-  CHECK(checkpoint->offsets.size() == 10);
-  REQUIRE(ReplaceFile(&disk.memory, CheckpointPath("log"), AsVersion1(*checkpoint)).ok());
-  CHECK(ReadCheckpoint(&disk.memory, "log")->offsets.empty());
-  Log log = disk.Open();
-  CHECK(log.recovery_report().clean);
-  CHECK(Committed(log, "g") == 5);
-  CHECK(log.CommittedOffsets("g")->size() == 10);
-}
-
 }  // namespace
 }  // namespace eventlog::internal

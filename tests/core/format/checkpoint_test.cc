@@ -7,6 +7,9 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
+constexpr std::size_t kEmptySharesBytes = 24;
+constexpr std::size_t kEmptyTrailerBytes = 5;  // no transactions, and the erasure flag
+
 absl::Status Decode(std::string_view bytes) { return DecodeCheckpoint(bytes).status(); }
 
 std::string Rehashed(const std::string& bytes) {
@@ -48,6 +51,17 @@ TEST_CASE("a checkpoint whose share groups were all deleted round-trips", "[form
   Checkpoint checkpoint = FixtureCheckpoint5();
   checkpoint.shares.clear();
   CHECK((DecodeCheckpoint(EncodeCheckpoint(checkpoint)).value() == checkpoint));
+}
+
+TEST_CASE("the erasure flag of a checkpoint round-trips, and is validated", "[format]") {
+  Checkpoint checkpoint = FixtureCheckpoint();
+  checkpoint.needs_erasure = true;
+  std::string bytes = EncodeCheckpoint(checkpoint);
+  CHECK((DecodeCheckpoint(bytes).value() == checkpoint));
+  bytes.back() = 2;
+  CHECK(IsCorruption(Decode(Rehashed(bytes))));
+  bytes.pop_back();
+  CHECK(IsCorruption(Decode(Rehashed(bytes))));
 }
 
 TEST_CASE("every bit flip and truncation of a checkpoint is detected", "[format]") {
@@ -110,9 +124,11 @@ absl::Status WithShare(const ShareSnapshot& share) {
   Checkpoint checkpoint;
   checkpoint.shares_upto = {1, 0};
   std::string bytes = EncodeCheckpoint(checkpoint);
+  bytes.resize(bytes.size() - kEmptyTrailerBytes);
   StoreLe(bytes.data() + bytes.size() - 8, uint64_t{1});
   AppendString(&bytes, EncodeShareStateKey(share.key));
   AppendString(&bytes, EncodeShareRanges(share.unfinished));
+  bytes.append(kEmptyTrailerBytes, '\0');
   return Decode(Rehashed(bytes));
 }
 
@@ -122,7 +138,8 @@ TEST_CASE("invalid share group state in a checkpoint is reported as corruption",
   CHECK(
       IsCorruption(WithShare({FixtureShareKey(), {{5, 9, 0, 0}, {8, 12, 0, 0}}})));  // not in order
   const std::string good = EncodeCheckpoint(FixtureCheckpoint());
-  const std::size_t share_begin = EncodeCheckpoint(FixtureCheckpoint4()).size();
+  const std::size_t share_begin =
+      EncodeCheckpoint(FixtureCheckpoint4()).size() - kEmptySharesBytes - kEmptyTrailerBytes;
   const auto with = [&](std::size_t offset, auto value) {
     std::string bytes = good;
     StoreLe(bytes.data() + share_begin + offset, value);
@@ -137,20 +154,17 @@ TEST_CASE("invalid share group state in a checkpoint is reported as corruption",
   CHECK(IsCorruption(with(24, UINT32_MAX)));    // the length of a key
   CHECK(IsNewerFormat(with(28, uint16_t{2})));  // its version
   CHECK(IsCorruption(with(34, 'n')));           // the group: not sorted
-  // Version 5 requires share group state.
-  std::string none = EncodeCheckpoint(FixtureCheckpoint4()) + std::string(24, '\0');
-  StoreLe(none.data() + 4, uint16_t{5});
-  CHECK(IsCorruption(Decode(Rehashed(none))));
 }
 
 TEST_CASE("invalid transaction state in a checkpoint is reported as corruption", "[format]") {
-  const std::size_t begin = EncodeCheckpoint(FixtureCheckpoint5()).size();
+  const std::size_t begin = EncodeCheckpoint(FixtureCheckpoint5()).size() - kEmptyTrailerBytes;
   const auto with = [&](std::size_t offset, auto value) {
     std::string bytes = EncodeCheckpoint(FixtureCheckpoint());
     StoreLe(bytes.data() + begin + offset, value);
     return Decode(Rehashed(bytes));
   };
   for (const uint32_t count : {0u, 2u, UINT32_MAX}) CHECK(IsCorruption(with(0, count)));
+  CHECK(IsCorruption(Decode(Rehashed(EncodeCheckpoint(FixtureCheckpoint()).substr(0, begin)))));
   CHECK(IsCorruption(with(4, int32_t{7})));  // unknown partition
   CHECK(IsCorruption(with(8, int32_t{7})));
   CHECK(IsCorruption(with(12, uint32_t{8})));  // the length
@@ -169,11 +183,11 @@ TEST_CASE("invalid transaction state in a checkpoint is reported as corruption",
   CHECK(IsCorruption(with(aborted + 48, kMaxOffset + 1)));
 }
 
-TEST_CASE("a version 1 checkpoint with a later version's header length is corrupt", "[format]") {
-  HeaderFormat version_1 = kCheckpointFormat;
-  version_1.version = 1;
+TEST_CASE("a version 2 checkpoint with a later version's header length is corrupt", "[format]") {
+  HeaderFormat version_2 = kCheckpointFormat;
+  version_2.version = 2;
   std::string bytes = EncodeCheckpoint(FixtureCheckpoint());
-  FinishHeader(bytes.data(), version_1, 0);
+  FinishHeader(bytes.data(), version_2, 0);
   CHECK(IsCorruption(Decode(bytes)));
 }
 

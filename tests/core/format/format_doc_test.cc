@@ -406,7 +406,7 @@ TEST_CASE("the checkpoint matches its documented layout", "[format]") {
   const std::string state = EncodePartitionTransactions(first.transactions);
   const std::string transactions = Le(1u) + Le(first.topic_id) + Le(first.partition) +
                                    Le(static_cast<uint32_t>(state.size())) + state;
-  CHECK((body.substr(2 * kCheckpointEntryBytes) == offsets + shares + transactions));
+  CHECK((body.substr(2 * kCheckpointEntryBytes) == offsets + shares + transactions + '\0'));
 }
 
 TEST_CASE("the catalog matches its documented layout", "[format]") {

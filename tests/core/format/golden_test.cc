@@ -215,61 +215,24 @@ TEST_CASE("the golden arena chunk stays readable", "[format]") {
 
 TEST_CASE("the golden checkpoint stays readable", "[format]") {
   const std::string encoded = EncodeCheckpoint(FixtureCheckpoint());
-  const std::string golden = Golden("checkpoint", encoded, 6);
+  const std::string golden = Golden("checkpoint", encoded, 7);
   CHECK((golden == encoded));
   const auto decoded = DecodeCheckpoint(golden);
   REQUIRE(decoded.ok());
   CHECK((*decoded == FixtureCheckpoint()));
 }
 
-TEST_CASE("a log without transactions writes version 5 of the checkpoint", "[format]") {
-  const std::string encoded = EncodeCheckpoint(FixtureCheckpoint5());
-  const std::string golden = Golden("checkpoint", encoded, 5);
-  CHECK((golden == encoded));
-  const auto decoded = DecodeCheckpoint(golden);
-  REQUIRE(decoded.ok());
-  CHECK((*decoded == FixtureCheckpoint5()));
-}
-
-TEST_CASE("a log without share groups writes version 4 of the checkpoint", "[format]") {
-  const std::string encoded = EncodeCheckpoint(FixtureCheckpoint4());
-  const std::string golden = Golden("checkpoint", encoded, 4);
-  CHECK((golden == encoded));
-  const auto decoded = DecodeCheckpoint(golden);
-  REQUIRE(decoded.ok());
-  CHECK((*decoded == FixtureCheckpoint4()));
-}
-
-// The fixture, reduced to the fields of version 3.
-Checkpoint FixtureCheckpoint3() {
-  Checkpoint checkpoint = FixtureCheckpoint4();
-  for (CommittedOffset& offset : checkpoint.offsets) offset.idle_since_ms = 0;
-  return checkpoint;
-}
-
-TEST_CASE("the golden checkpoint of version 3 stays readable", "[format]") {
-  const auto decoded = DecodeCheckpoint(OldGolden("checkpoint", 3));
-  REQUIRE(decoded.ok());
-  CHECK((*decoded == FixtureCheckpoint3()));
-}
-
-TEST_CASE("the golden checkpoint of version 2 stays readable", "[format]") {
-  const auto decoded = DecodeCheckpoint(OldGolden("checkpoint", 2));
-  REQUIRE(decoded.ok());
-  Checkpoint expected = FixtureCheckpoint3();
-  expected.made = {};
-  CHECK((*decoded == expected));
-}
-
-TEST_CASE("the golden checkpoint of version 1 stays readable", "[format]") {
-  const auto decoded = DecodeCheckpoint(OldGolden("checkpoint", 1));
-  REQUIRE(decoded.ok());
+TEST_CASE("the golden checkpoints of earlier releases stay readable", "[format]") {
+  const auto decoded = [](int version) {
+    return DecodeCheckpoint(OldGolden("checkpoint", version)).value();
+  };
+  CHECK((decoded(6) == FixtureCheckpoint()));
+  CHECK((decoded(5) == FixtureCheckpoint5()));
   Checkpoint expected = FixtureCheckpoint4();
+  CHECK((decoded(4) == expected));
+  for (CommittedOffset& offset : expected.offsets) offset.idle_since_ms = 0;
   expected.made = {};
-  for (PartitionCheckpoint& entry : expected.partitions) entry.newest_append_ms = 0;
-  expected.offsets_upto = 0;
-  expected.offsets.clear();
-  CHECK((*decoded == expected));
+  CHECK((decoded(2) == expected));
 }
 
 TEST_CASE("the golden catalog stays readable", "[format]") {

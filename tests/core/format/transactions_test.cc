@@ -98,14 +98,18 @@ TEST_CASE("a malformed transaction marker does not commit", "[format]") {
 
 TEST_CASE("every truncation of a transaction's partition list is detected", "[format]") {
   for (const uint16_t version : {uint16_t{1}, uint16_t{2}}) {
-    std::string value = Le(version) + std::string(51, '\0') + Le(uint32_t{2});
+    std::string value = Le(uint32_t{2});
     for (const int32_t partition : {3, 4}) {
       AppendString(&value, "orders");
       value += Le(partition) + Le(int64_t{100}) + (version == 2 ? Le(int32_t{9}) : "");
     }
-    CHECK(DecodeTransactionEnds(value).value().at(1).partition == 4);
-    RequireTruncationsAreDetected(
-        value, [](std::string_view bytes) { return DecodeTransactionEnds(bytes).status(); });
+    ByteReader whole(value);
+    CHECK(ReadTransactionEnds(&whole, version).at(1).partition == 4);
+    for (std::size_t size = 0; size < value.size(); ++size) {
+      ByteReader truncated(std::string_view(value).substr(0, size));
+      ReadTransactionEnds(&truncated, version);
+      CHECK_FALSE(truncated.ok());
+    }
   }
 }
 

@@ -9,6 +9,7 @@
 #include "client/handle_access.h"
 #include "core/multiprocess/processes.h"
 #include "eventlog/testing/fault_file_system.h"
+#include "fmt/format.h"
 #include "format/file_names.h"
 #include "journal/sync_proof.h"
 #include "multiprocess/owner/acceptor.h"
@@ -139,22 +140,6 @@ TEST_CASE("a guest does not resend an append that the owner stored before it exi
   CHECK(Must(appended).offset == 0);
 }
 
-TEST_CASE("only the greetings of an owner without the extensions keep a queued call waiting",
-          "[shared]") {
-  const SharedLogDir place;
-  FakeOwner fake_owner(place);
-  fake_owner.Replace();
-  const Times times = {.give_up = absl::Seconds(1)};
-  Log guest = Must(fake_owner.While(
-      [&] { return multiprocess::OpenShared(place.options(), times); }, [](auto) {}));
-  const Topic topic = Must(guest.OpenTopic("t"));
-  // This owner greets, but handles no connection until While is called.
-  auto compacted = std::async(std::launch::async, [&] { return topic.Compact(); });
-  CHECK(compacted.wait_for(std::chrono::seconds(2)) == std::future_status::timeout);
-  fake_owner.place().Remove();
-  CheckError(compacted.get(), ErrorReason::kTimedOut, "nothing was changed");
-}
-
 TEST_CASE("a send error that leaves the socket open disconnects both sides", "[shared]") {
   const SharedLogDir place;
   const FakeOwner fake_owner(place);
@@ -210,14 +195,25 @@ TEST_CASE("a protocol mismatch with the owner is reported with both protocol ver
           "[shared]") {
   const SharedLogDir place;
   const FakeOwner fake_owner(place);
+  const int64_t protocol = multiprocess::kProtocol + GENERATE(-1, 1);
   internal::LocalSocket listener = Must(fake_owner.place().Listen());
   auto opened = std::async(std::launch::async, [&] { return Log::Open(place.options()).status(); });
   internal::Awaited incoming = {listener.fd()};
   internal::WaitForAny({&incoming, 1}, kLong);
   multiprocess::Channel(Must(listener.Accept()))
-      .Send(multiprocess::Greeting{.protocol = 99, .owner = 1});
-  CheckError(opened.get(), ErrorReason::kLocked,
-             "uses protocol 99, but this version of eventlog uses protocol 1");
+      .Send(multiprocess::Greeting{.protocol = protocol, .owner = 1});
+  CheckError(
+      opened.get(), ErrorReason::kLocked,
+      fmt::format("uses protocol {}, but this version of eventlog uses protocol {}; stop all "
+                  "processes of the log, then upgrade",
+                  protocol, multiprocess::kProtocol));
+}
+
+// Otherwise a guest of another release could not name the owner's protocol.
+TEST_CASE("the encoding of the greeting is the same in every protocol", "[shared]") {
+  std::string bytes;
+  multiprocess::Encode(multiprocess::Greeting{.protocol = 1, .owner = 5}, &bytes);
+  CHECK(bytes == std::string_view("\x02\x0a\x00", 3));
 }
 
 }  // namespace

@@ -10,7 +10,7 @@ target_include_directories(eventlog_lab PUBLIC
   ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/src/components ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(eventlog_lab PUBLIC
   eventlog_testing eventlog eventlog_compile absl::any_invocable absl::span absl::status
-  absl::statusor absl::time eventlog_fmt ${CMAKE_DL_LIBS})
+  absl::statusor absl::time eventlog_fmt)
 eventlog_precompile(eventlog_lab)
 eventlog_unity(eventlog_lab)
 if(EVENTLOG_TEST_CORE_ONLY)
@@ -25,25 +25,6 @@ target_link_libraries(lab_tests PRIVATE eventlog_lab)
 find_package(CLI11 REQUIRED)
 add_executable(torture torture.cc)
 target_link_libraries(torture PRIVATE eventlog_system_calls CLI11::CLI11)
-# The rolling upgrade campaign needs an installation of an older version. The environment variable
-# sets the cache entry, so that `./dev torture` can pass it on.
-set(EVENTLOG_OLD_PREFIX "" CACHE PATH "An installed older eventlog, for rolling upgrade tests")
-if(DEFINED ENV{EVENTLOG_OLD_PREFIX})
-  set_property(CACHE EVENTLOG_OLD_PREFIX PROPERTY VALUE "$ENV{EVENTLOG_OLD_PREFIX}")
-endif()
-set(old_library ${EVENTLOG_OLD_PREFIX}/lib/libeventlog.a)
-if(EVENTLOG_OLD_PREFIX AND EXISTS ${old_library})
-  add_library(old_failover_worker MODULE failover_worker.cc)
-  set_target_properties(old_failover_worker PROPERTIES CXX_VISIBILITY_PRESET hidden)
-  target_include_directories(old_failover_worker
-    PRIVATE ${EVENTLOG_OLD_PREFIX}/include ${PROJECT_SOURCE_DIR}/tests)
-  get_target_property(dependencies eventlog LINK_LIBRARIES)
-  target_link_libraries(old_failover_worker PRIVATE ${old_library} ${dependencies})
-  target_link_options(old_failover_worker PRIVATE LINKER:--no-undefined LINKER:-Bsymbolic)
-  add_dependencies(torture old_failover_worker)
-  target_compile_definitions(torture
-    PRIVATE EVENTLOG_OLD_WORKER="$<TARGET_FILE:old_failover_worker>")
-endif()
 # The campaigns with Kafka clients need the server and librdkafka.
 if(TARGET eventlog_kafka AND TARGET eventlog_kafka_client)
   add_library(eventlog_mixed_load STATIC

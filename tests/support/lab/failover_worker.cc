@@ -57,11 +57,6 @@ class PoolWorker {
   }
 
   absl::Status Step() {
-    if (!is_owner_ && log_->is_owner()) {
-      is_owner_ = true;
-      facts_->owners[facts_->owner_count.load()] = process_;
-      ++facts_->owner_count;
-    }
     static constexpr std::array kOtherSteps = {&PoolWorker::Copy, &PoolWorker::DoJobs,
                                                &PoolWorker::CheckPoll, &PoolWorker::CheckLatest,
                                                &PoolWorker::CheckNewestTopic};
@@ -225,7 +220,6 @@ class PoolWorker {
   ConsumerRecords records_;
   std::map<TopicAndKey, int64_t> polled_;  // the last number that `reader_` has returned
   int64_t own_version_ = kNoValue;
-  bool is_owner_ = false;
 };
 
 }  // namespace
@@ -269,14 +263,13 @@ absl::Status VerifyCreatedTopic(Log* log, std::size_t process, int64_t number) {
       fmt::format("{} has {} records, but 1 was acknowledged", name, marks.high_watermark));
 }
 
-void RunFailoverWorker(const FailoverTask* task, absl::Status* result) {
-  *result = RunPoolProcess(FailoverLogOptions(task->directory, task->seed), task->slot,
-                           [task](Log* log) -> absl::StatusOr<PoolStep> {
-                             const auto worker = std::make_shared<PoolWorker>(log, *task);
-                             EVENTLOG_RETURN_IF_ERROR(worker->Open());
-                             return PoolStep([worker] { return worker->Step(); });
-                           });
-  task->facts->has_closed[task->process].store(result->ok());
+absl::Status RunFailoverWorker(const FailoverTask& task) {
+  return RunPoolProcess(FailoverLogOptions(task.directory, task.seed), task.slot,
+                        [&task](Log* log) -> absl::StatusOr<PoolStep> {
+                          const auto worker = std::make_shared<PoolWorker>(log, task);
+                          EVENTLOG_RETURN_IF_ERROR(worker->Open());
+                          return PoolStep([worker] { return worker->Step(); });
+                        });
 }
 
 }  // namespace eventlog::test

@@ -1,5 +1,4 @@
-// The workload of one process in the failover campaign. It uses only the public API, because the
-// rolling upgrade campaign also compiles it against an older version of the library.
+// The workload of one process in the failover campaign.
 #pragma once
 
 #include <array>
@@ -32,13 +31,8 @@ struct FailoverFacts {
   // The highest acknowledged number, by process and series.
   std::array<std::array<std::atomic<int64_t>, kSeries>, kMaxPoolProcesses> acknowledged;
   std::array<std::atomic<std::size_t>, kSeries> last_writer;
-  // The processes that have begun a step as the owner, in order.
-  std::array<std::size_t, kMaxPoolProcesses> owners;
-  std::atomic<std::size_t> owner_count;
-  std::array<std::atomic<bool>, kMaxPoolProcesses> has_closed;
 };
 
-// Contains no type of the library, because their layouts may differ between versions.
 struct FailoverTask {
   std::string directory;
   uint64_t seed = 0;
@@ -59,8 +53,7 @@ std::string NameOfRecord(const RecordView& record);
 // record.
 absl::Status VerifyCreatedTopic(Log* log, std::size_t process, int64_t number);
 
-// Runs one process of the pool. An error in `result` is a violation.
-extern "C" [[gnu::visibility("default")]] void RunFailoverWorker(const FailoverTask* task,
-                                                                 absl::Status* result);
+// Runs one process of the pool. An error is a violation.
+absl::Status RunFailoverWorker(const FailoverTask& task);
 
 }  // namespace eventlog::test

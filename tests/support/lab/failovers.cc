@@ -1,7 +1,5 @@
 #include "support/lab/failovers.h"
 
-#include <dlfcn.h>
-
 #include <filesystem>
 #include <map>
 #include <set>
@@ -124,51 +122,16 @@ class FailoverVerifier {
   std::set<std::string> sources_;                               // the records of "safe"
 };
 
-// A quarter, half or three quarters of the processes are old, depending on the seed.
-bool RunsOldVersion(const FailoverOptions& options, std::size_t process) {
-  if (options.old_worker.empty()) return false;
-  return Rng(options.seed * kMaxPoolProcesses + process).Below(4) <= options.seed / 2 % 3;
-}
-
-// The module contains its own copy of the library, whose symbols are hidden. The process then calls
-// only that copy.
-absl::Status RunOldWorker(const std::string& module, const FailoverTask& task) {
-  void* const loaded = dlopen(module.c_str(), RTLD_NOW | RTLD_LOCAL);
-  void* const entry = loaded == nullptr ? nullptr : dlsym(loaded, "RunFailoverWorker");
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): the process has one thread
-  if (entry == nullptr) return absl::NotFoundError(dlerror());
-  absl::Status result;
-  reinterpret_cast<decltype(&RunFailoverWorker)>(entry)(&task, &result);
-  if (result.ok()) return result;
-  return {result.code(), "in the old version: " + std::string(result.message())};
-}
-
-void CountVersionChanges(const FailoverOptions& options, const FailoverFacts& facts,
-                         FailoverStats* stats) {
-  for (std::size_t i = 1; i < facts.owner_count.load(); ++i) {
-    const std::size_t previous = facts.owners[i - 1];
-    const bool was_old = RunsOldVersion(options, previous);
-    if (was_old == RunsOldVersion(options, facts.owners[i])) continue;
-    VersionChanges& changes = was_old ? stats->upgrades : stats->downgrades;
-    ++(facts.has_closed[previous].load() ? changes.after_close : changes.after_kill);
-  }
-}
-
 }  // namespace
 
 std::string RunFailovers(const FailoverOptions& options, FailoverStats* stats) {
   SharedMemory<FailoverFacts> facts;
   ProcessPool pool(options.directory, options.seed, [&](PoolSlot* slot, std::size_t process) {
-    const FailoverTask task = {options.directory, options.seed, process, slot, &*facts};
-    if (RunsOldVersion(options, process)) return RunOldWorker(options.old_worker, task);
-    absl::Status result;
-    RunFailoverWorker(&task, &result);
-    return result;
+    return RunFailoverWorker({options.directory, options.seed, process, slot, &*facts});
   });
   std::string wrong = pool.Run(options.failovers);
   stats->failovers += pool.failovers();
   stats->kills += pool.kills();
-  CountVersionChanges(options, *facts, stats);
   if (!wrong.empty()) return wrong;
   absl::StatusOr<Log> log = Log::Open(FailoverLogOptions(options.directory, options.seed));
   const absl::Status verified =

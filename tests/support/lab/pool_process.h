@@ -1,5 +1,4 @@
-// The part of a ProcessPool that runs in each child. It uses only the public API, so that it can
-// also be compiled against an older version of the library.
+// The part of a ProcessPool that runs in each child.
 #pragma once
 
 #include <array>

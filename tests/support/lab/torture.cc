@@ -51,8 +51,6 @@ struct Stats {
   int64_t backups = 0;
   int64_t failovers = 0;
   int64_t mode_faults = 0;
-  VersionChanges upgrades;
-  VersionChanges downgrades;
   modes::Coverage mode_coverage;
 };
 
@@ -172,35 +170,14 @@ std::string CombineFeatures(uint64_t seed, const Place& place, Stats* stats) {
 }
 #endif
 
-std::string FailOver(uint64_t seed, const Place& place, const std::string& old_worker,
-                     Stats* stats) {
-  FailoverStats found = {.upgrades = stats->upgrades, .downgrades = stats->downgrades};
+std::string KillOwners(uint64_t seed, const Place& place, Stats* stats) {
+  FailoverStats found;
+  const std::string& parent = seed % 3 == 0 ? place.disk : place.memory;
   std::string wrong =
-      RunFailovers({.directory = fmt::format("{}/{}-{}", seed % 3 == 0 ? place.disk : place.memory,
-                                             old_worker.empty() ? "shared" : "upgrade", seed),
-                    .seed = seed,
-                    .old_worker = old_worker},
-                   &found);
+      RunFailovers({.directory = fmt::format("{}/shared-{}", parent, seed), .seed = seed}, &found);
   stats->sigkills += found.kills;
   stats->failovers += found.failovers;
-  stats->upgrades = found.upgrades;
-  stats->downgrades = found.downgrades;
   return wrong;
-}
-
-std::string KillOwners(uint64_t seed, const Place& place, Stats* stats) {
-  return FailOver(seed, place, /*old_worker=*/"", stats);
-}
-
-#ifdef EVENTLOG_OLD_WORKER
-constexpr char kOldWorker[] = EVENTLOG_OLD_WORKER;
-#else
-constexpr char kOldWorker[] = "";
-#endif
-
-std::string MixVersions(uint64_t seed, const Place& place, Stats* stats) {
-  if (std::filesystem::exists(kOldWorker)) return FailOver(seed, place, kOldWorker, stats);
-  return std::string(kSkipped) + "EVENTLOG_OLD_PREFIX names no installation of an older version";
 }
 
 std::string CrashExt4(uint64_t seed, const Place& place, Stats* stats) {
@@ -247,7 +224,6 @@ std::vector<Campaign> Campaigns() {
       {"modes", "faults", &Stats::mode_faults, CombineFeatures},
 #endif
       {"shared", "failovers", &Stats::failovers, KillOwners},
-      {"upgrade", "failovers", &Stats::failovers, MixVersions},
       {"damage", "corruptions", &Stats::corruptions, DamageFiles},
       {"ext4", "ext4 cuts", &Stats::ext4_cuts, CrashExt4},
   };
@@ -344,12 +320,6 @@ void Torture::PrintTable() const {
   for (const Campaign& campaign : campaigns_) {
     fmt::print("{:<10} {:>7} {:>8.1f}  {} {}\n", campaign.name, campaign.shares,
                absl::ToDoubleSeconds(campaign.took), campaign.count, campaign.unit);
-  }
-  for (const auto& [direction, changes] : {std::pair("old to the new", stats_->upgrades),
-                                           std::pair("new to the old", stats_->downgrades)}) {
-    if (changes.after_kill + changes.after_close == 0) continue;
-    fmt::print("failovers from the {} version: {} after SIGKILL, {} after Close\n", direction,
-               changes.after_kill, changes.after_close);
   }
 #ifdef EVENTLOG_HAS_MODES
   if (stats_->mode_faults > 0) fmt::print("{}", stats_->mode_coverage.ToString());

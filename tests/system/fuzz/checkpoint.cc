@@ -1,4 +1,4 @@
-// Input: a flag byte and a checkpoint of either version. Flag bit 0 fixes the checksums.
+// Input: a flag byte and a checkpoint of any version. Flag bit 0 fixes the checksums.
 #include "format/checkpoint.h"
 
 #include <string>
@@ -11,12 +11,12 @@
 namespace eventlog::test {
 namespace {
 
-constexpr std::size_t kVersion1HeaderBytes = 88;
+constexpr std::size_t kVersion2HeaderBytes = 104;
 
 void MakeGoodCheckpoint(std::string* file) {
   if (file->size() < internal::kPreambleBytes) return;
   internal::HeaderFormat format = internal::kCheckpointFormat;
-  if (internal::LoadLe<uint16_t>(file->data() + 4) == 1) format.header_bytes = kVersion1HeaderBytes;
+  if (internal::LoadLe<uint16_t>(file->data() + 4) == 2) format.header_bytes = kVersion2HeaderBytes;
   FixChecksums(file, format, 0, format.header_bytes - 16u);
 }
 

@@ -18,10 +18,7 @@ namespace {
 absl::StatusOr<std::string> Recode(uint8_t kind, std::string_view bytes) {
   switch (kind % 4) {
     case 0: {
-      const absl::Status ends = internal::DecodeTransactionEnds(bytes).status();  // for backups
-      EVENTLOG_ASSERT(ends.ok() || IsDecodeError(ends));
       EVENTLOG_ASSIGN_OR_RETURN(const auto id, kafka::TransactionalId::Decode(bytes));
-      EVENTLOG_ASSERT(ends.ok());
       return id.Encode();
     }
     case 1: {

@@ -1,8 +1,8 @@
 // Seeds with the state that streams applications store in a log.
 #include <string>
 
+#include "eventlog/serde.h"
 #include "eventlog/streams/internal/grouped_table.h"
-#include "eventlog/streams/serde.h"
 #include "eventlog/streams/windows.h"
 #include "streams/changelog_key.h"
 #include "streams/commit_metadata.h"
@@ -28,8 +28,8 @@ void AddStreamsSeeds(std::map<std::string, Corpus>* corpora) {
   state["seed-metadata-shapes"] =
       '\5' + streams_internal::EncodeCommitMetadata({10'000, {}, {{"counts", "1m windows"}}});
   std::string sale(1, '\6');
-  streams_internal::AppendMember("shop", &sale);
-  streams_internal::AppendMember(ToBytes(int64_t{99}), &sale);
+  serde_internal::AppendMember("shop", &sale);
+  serde_internal::AppendMember(ToBytes(int64_t{99}), &sale);
   state["seed-sale"] = sale;
   state["seed-sale-cut"] = sale.substr(0, sale.size() - 1);
   state["seed-held"] =

@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "eventlog/serde.h"
 #include "eventlog/streams/internal/grouped_table.h"
-#include "eventlog/streams/serde.h"
 #include "streams/changelog_key.h"
 #include "streams/commit_metadata.h"
 #include "streams/operator_state.h"

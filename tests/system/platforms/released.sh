@@ -1,25 +1,18 @@
 #!/usr/bin/env bash
-# Builds and runs the examples and the CMake projects of each released commit, unchanged, with the
-# library in build/. All commits use the same folders, so only the files that differ are compiled.
+# Builds and runs the examples and the CMake projects of the last release, unchanged, with the
+# library in build/.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../.."
+release=7572fd20  # 0.2.0
 work=$PWD/build/systems/released
 mkdir -p "$work"
 cmake --install build --prefix "$work/prefix" >/dev/null
 export CMAKE_PREFIX_PATH=$work/prefix CMAKE_GENERATOR=Ninja
 
-# unpack <commit>: keeps the modification time of each file that is the same as in the last commit.
-unpack() {
-  local projects=tests/package
-  git cat-file -e "$1:$projects" 2>/dev/null || projects=tests/system/cmake_package
-  rm -rf "$work/unpacked" && mkdir -p "$work/unpacked/projects"
-  git archive "$1" README.md examples | tar -xC "$work/unpacked"
-  git archive "$1:$projects" | tar -xC "$work/unpacked/projects"
-  # The oldest tests detect the library by Log::Open, which has since become inline.
-  sed -i 's/Log::Open(/Log::OpenToWrite(/' "$work/unpacked/projects/shared_library/exports.sh"
-  cp tests/system/platforms/released_examples.cmake "$work/unpacked/CMakeLists.txt"
-  rsync --recursive --checksum --executability --delete "$work/unpacked/" "$work/source"
-}
+rm -rf "$work/source" && mkdir -p "$work/source/projects"
+git archive $release README.md examples | tar -xC "$work/source"
+git archive $release:tests/system/cmake_package | tar -xC "$work/source/projects"
+cp tests/system/platforms/released_examples.cmake "$work/source/CMakeLists.txt"
 
 # check <folder of a project> <its EVENTLOG_SOURCE>
 check() {
@@ -33,14 +26,10 @@ check() {
   echo "  ${1#"$work/"}: $(grep 'tests passed' "$build.log")"
 }
 
-for commit in a8da38e 3832aef 022beb8 4c7c82a 0381d7a; do
-  echo $commit
-  unpack $commit
-  check "$work/source" ""
-  for project in find_package no_exceptions shared_library; do
-    rm -rf "$work/build-$project"/*-log
-    check "$work/source/projects/$project" "$work/source"
-  done
-  rm -rf "$work/build-fetch_content"/*-log
-  check "$work/source/projects/fetch_content" "$PWD"
+check "$work/source" ""
+for project in find_package no_exceptions shared_library; do
+  rm -rf "$work/build-$project"/*-log
+  check "$work/source/projects/$project" "$work/source"
 done
+rm -rf "$work/build-fetch_content"/*-log
+check "$work/source/projects/fetch_content" "$PWD"

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "eventlog/serde.h"
 #include "eventlog/streams/internal/store.h"
-#include "eventlog/streams/serde.h"
 
 namespace eventlog::inline v1::streams_internal {
 

@@ -13,8 +13,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "eventlog/serde.h"
 #include "eventlog/streams/internal/topology.h"
-#include "eventlog/streams/serde.h"
 
 namespace eventlog::inline v1::streams_internal {
 

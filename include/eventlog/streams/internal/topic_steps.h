@@ -12,10 +12,10 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "eventlog/record.h"
+#include "eventlog/serde.h"
 #include "eventlog/streams/internal/bytes.h"
 #include "eventlog/streams/internal/functions.h"
 #include "eventlog/streams/internal/topology.h"
-#include "eventlog/streams/serde.h"
 #include "eventlog/streams/windows.h"
 
 namespace eventlog::inline v1::streams_internal {

@@ -2,7 +2,7 @@
 #include <type_traits>
 #include <vector>
 
-#include "eventlog/streams/serde.h"
+#include "eventlog/serde.h"
 
 // An application's own encoding for every type, such as JSON, replaces the defaults.
 template <typename T>
