@@ -50,6 +50,7 @@ void MarkAsBackup(const LogMoment& made, LogMetadataFiles* metadata) {
   catalog.next_topic_id = NextBackupBlock(catalog.next_topic_id);
   checkpoint.leader_epoch = NextBackupBlock(checkpoint.leader_epoch);
   checkpoint.made = made;
+  checkpoint.needs_erasure = false;  // the backup has a journal of its own
 }
 
 absl::Status WriteBackupMetadata(FileSystem* file_system, const std::string& directory,

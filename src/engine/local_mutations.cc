@@ -67,6 +67,7 @@ absl::Status LocalMutations::DeleteRecords(const TopicState& topic, int32_t part
                               *topic.name(), partition, offset, high_watermark)),
         offset < 0 ? found->log_start_offset() : high_watermark);
   }
+  const Eraser::Intent intent(environment_.eraser);
   EVENTLOG_RETURN_IF_ERROR(
       environment_.retention->DeleteRecords(topic.partition(partition), offset));
   EVENTLOG_RETURN_IF_ERROR(environment_.eraser->EraseDeletedSegments(*found));
@@ -83,6 +84,7 @@ absl::Status LocalMutations::Compact(const TopicState& topic) const {
         ErrorReason::kInvalidOption,
         "topic " + *topic.name() + " is not compacted: set TopicOptions::cleanup_policy");
   }
+  const Eraser::Intent intent(environment_.eraser);
   for (const auto& partition : topic.partitions()) {
     EVENTLOG_RETURN_IF_ERROR(environment_.compactor->Compact(partition).status());
   }

@@ -115,6 +115,7 @@ absl::Status Checkpointer::MakeLocked(Purpose purpose, absl::Span<const LogStart
   checkpoint.generation = generation_;
   checkpoint.leader_epoch = leader_epoch_;
   checkpoint.made = environment_.time->Now();
+  checkpoint.needs_erasure = environment_.needs_erasure();
   StartFrom(mark, &checkpoint);
   std::map<const Partition*, int64_t> log_start_of;
   for (const LogStart& start : log_starts) log_start_of[start.partition.get()] = start.offset;
@@ -226,6 +227,7 @@ absl::Status Checkpointer::AdvanceBelowCheckpoint(absl::Span<const LogStart> log
       }
     }
     if (advanced.empty()) return absl::OkStatus();
+    checkpoint.needs_erasure = checkpoint.needs_erasure || environment_.needs_erasure();
     EVENTLOG_RETURN_IF_ERROR(Replace(checkpoint));
     for (const LogStart& start : advanced) start.partition->SetLogStart(start.offset);
   }

@@ -34,6 +34,7 @@ struct CheckpointerEnvironment {
   CheckpointedTopics checkpointed = {};
   // Called when a checkpoint has made more segments eligible for compaction.
   std::function<void()> schedule_compaction = {};
+  std::function<bool()> needs_erasure = {};  // see Eraser::is_needed
 };
 
 // Thread-safe. Methods block on disk I/O. They fail with ResourceExhausted (kDiskFull), which

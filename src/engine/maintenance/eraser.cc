@@ -1,5 +1,6 @@
 #include "engine/maintenance/eraser.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -17,7 +18,8 @@ std::pair<int32_t, int32_t> KeyOf(const Partition& partition) {
 }  // namespace
 
 Eraser::Eraser(const EraserEnvironment& environment)
-    : environment_(environment), task_(environment_.scheduler->Add([this] { RunPending(); })) {}
+    : environment_(environment),
+      task_(environment_.scheduler->Add([this] { EraseAfterInterruption().IgnoreError(); })) {}
 
 absl::Status Eraser::Erase() {
   MutexLock lock(&mutex_);
@@ -56,6 +58,22 @@ void Eraser::RunPending() {
   if (is_pending_.load()) EraseOrReport().IgnoreError();  // the observer receives the error
 }
 
+void Eraser::Resume(const Checkpoint& recovered) {
+  if (recovered.needs_erasure) return Schedule();
+  // A crash between a background compaction and the next checkpoint leaves no trace. The deadline
+  // holds only while the log stays open, so this erasure does not delay Close.
+  const std::vector<std::shared_ptr<Partition>> partitions = environment_.topics->Partitions();
+  const auto has_deadline = [](const std::shared_ptr<Partition>& partition) {
+    return partition->config().max_compaction_lag_ms != kUnlimited;
+  };
+  if (std::any_of(partitions.begin(), partitions.end(), has_deadline)) {
+    environment_.scheduler->Schedule(task_, environment_.options->tuning.checkpoint_interval);
+  }
+}
+
+// Reads intents_ first, because a failed erasure sets is_pending_ before its Intent ends.
+bool Eraser::is_needed() const { return intents_.load() > 0 || is_pending_.load(); }
+
 bool Eraser::IsErasedBelow(const Partition& partition, int64_t offset) const {
   if (offset == 0) return true;
   const auto erased = erased_below_.find(KeyOf(partition));
@@ -72,13 +90,14 @@ absl::Status Eraser::EraseOrReport() {
 
 absl::Status Eraser::EraseLocked() {
   if (environment_.options->memory) return absl::OkStatus();
+  const Intent intent(this);
   is_pending_.store(false);
   Offsets erased_below;
   if (const absl::Status erased = RunSteps(&erased_below); !erased.ok()) {
     Schedule();
     return Annotate(erased,
-                    "cannot erase removed records from the journal and the arena; the log retries "
-                    "while it is open");
+                    "cannot erase removed records from the journal and the arena; the log will "
+                    "retry");
   }
   erased_below_ = std::move(erased_below);
   is_current_.store(true);

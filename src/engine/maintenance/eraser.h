@@ -8,6 +8,9 @@
 // 3. Overwrite the stale space with zeros, and fsync it.
 // Only space that is free for reuse is overwritten (R4, R18). Recovery and readers in other
 // processes therefore handle an erasure like normal reuse of that space.
+//
+// A restart resumes an unfinished erasure. Every checkpoint from the deletion to the end of step 3
+// has Checkpoint::needs_erasure. Recovery also sets it if it finds traces of a deleted topic.
 #pragma once
 
 #include <atomic>
@@ -44,6 +47,18 @@ struct EraserEnvironment {
 // lock.
 class Eraser {
  public:
+  // Exists from before a deletion until its erasure has succeeded or is scheduled.
+  class Intent {
+   public:
+    explicit Intent(Eraser* eraser) : eraser_(eraser) { ++eraser_->intents_; }
+    ~Intent() { --eraser_->intents_; }
+    Intent(const Intent&) = delete;
+    Intent& operator=(const Intent&) = delete;
+
+   private:
+    Eraser* const eraser_;
+  };
+
   explicit Eraser(const EraserEnvironment& environment);
 
   // Erases the leftover copies of all records that have been deleted so far. Errors:
@@ -67,6 +82,10 @@ class Eraser {
   // Forgets which records are already erased. Call it after each recovery, because recovery may
   // truncate partitions, whose offsets are then reused. Does not block.
   void Reset() { is_current_.store(false); }
+  // Schedules the erasure that was unfinished before a recovery. Does not block.
+  void Resume(const Checkpoint& recovered);
+  // Whether an erasure is intended, running or scheduled. Does not block.
+  bool is_needed() const;
 
  private:
   using Offsets = std::map<std::pair<int32_t, int32_t>, int64_t>;  // by topic id and partition
@@ -79,6 +98,7 @@ class Eraser {
 
   const EraserEnvironment environment_;
   const Scheduler::TaskId task_;
+  std::atomic<int> intents_{0};
   std::atomic<bool> is_pending_{false};
   std::atomic<bool> is_current_{false};  // an erasure has completed since the last recovery
   Mutex mutex_;                          // one erasure at a time

@@ -158,6 +158,7 @@ absl::Status LogLoader::InstallRecovered(RecoveredLog* recovered, absl::Duration
     EVENTLOG_RETURN_IF_ERROR(
         WriteCheckpoint(environment_.checkpointer->file(), recovered->checkpoint));
   }
+  environment_.eraser->Resume(recovered->checkpoint);
   ReportRecovery(recovered->report, recovered->checkpoint.generation, took);
   return absl::OkStatus();
 }
@@ -187,6 +188,7 @@ absl::Status LogLoader::ReopenFromMemory() {
         NextLeaderEpoch(checkpoint.leader_epoch, environment_.options->random);
   }
   checkpoint.made = environment_.time->Now();
+  checkpoint.needs_erasure = environment_.eraser->is_needed();
   const std::vector<std::shared_ptr<Partition>> partitions = environment_.topics->Partitions();
   // The last journal group may be an atomic write whose fsync failed. If any partition has already
   // made its records from that group visible, all partitions must keep theirs. The decision is

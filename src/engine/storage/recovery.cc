@@ -38,6 +38,7 @@ class LogRecovery {
   absl::Status Load();
   absl::Status CheckCatalog();
   absl::Status FindOrphans();
+  bool HasTracesOfDeletedTopic() const;
   absl::Status ExaminePartitions();
   absl::Status RemovePartitionDirectory(const std::string& name);
   absl::Status FinishPartitions();
@@ -170,6 +171,17 @@ absl::Status LogRecovery::FindOrphans() {
   return absl::OkStatus();
 }
 
+// An erasure would have ended with a checkpoint and a journal that lack the topic.
+bool LogRecovery::HasTracesOfDeletedTopic() const {
+  const auto has_deleted = [this](const auto& by_partition) {
+    return std::any_of(by_partition.begin(), by_partition.end(), [this](const auto& entry) {
+      const int32_t topic_id = entry.first.first;
+      return topic_id != 0 && !partition_counts_.contains(topic_id);  // 0: a watermark note
+    });
+  };
+  return has_deleted(entries_) || has_deleted(frames_) || has_deleted(chunks_);
+}
+
 absl::Status LogRecovery::RemovePartitionDirectory(const std::string& name) {
   const std::string directory = SegmentsDirectory(input_.directory) + "/" + name;
   EVENTLOG_ASSIGN_OR_RETURN(auto files, file_system_->List(directory));
@@ -257,6 +269,7 @@ absl::Status LogRecovery::Commit() {
   checkpoint.leader_epoch =
       keeps_epoch ? old_.leader_epoch : NextLeaderEpoch(old_.leader_epoch, input_.random);
   checkpoint.made = input_.time->Now();
+  checkpoint.needs_erasure = old_.needs_erasure || HasTracesOfDeletedTopic();
   checkpoint.offsets = std::move(old_.offsets);
   checkpoint.shares = std::move(old_.shares);
   EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(SegmentsDirectory(input_.directory)));

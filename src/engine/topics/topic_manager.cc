@@ -276,6 +276,7 @@ absl::Status TopicManager::DeleteTopic(std::string_view name, int32_t id) {
   const std::vector<OffsetCommits> committed = environment_.groups->In(name);
   EVENTLOG_RETURN_IF_ERROR(
       environment_.storage->WithReserve([&] { return environment_.groups->Delete(committed); }));
+  const Eraser::Intent intent(environment_.eraser);
   absl::Status files;
   absl::Status removed = environment_.replicator->Replicate(
       EncodeChange(DeletedTopic{topic->id()}), [&] { return RemoveTopic(topic, &files); });
@@ -352,6 +353,7 @@ absl::Status TopicManager::ApplyDelete(int32_t id) {
   const std::shared_ptr<TopicState> topic = environment_.topics->ById(id);
   absl::Status ignored;  // a leftover file is harmless
   if (topic == nullptr) return absl::OkStatus();
+  const Eraser::Intent intent(environment_.eraser);
   EVENTLOG_RETURN_IF_ERROR(RemoveTopic(topic, &ignored));
   return environment_.eraser->EraseTopic(*topic);
 }

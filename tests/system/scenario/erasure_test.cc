@@ -1,5 +1,6 @@
 // Tests that removed records are erased from every file of the log, including the journal and the
 // arena.
+#include <algorithm>
 #include <atomic>
 #include <string>
 #include <thread>
@@ -175,6 +176,67 @@ TEST_CASE("a power loss at any point of an erasure loses no record, and a retry 
     REQUIRE(world.WithSecret() == Paths());
     if (!was_interrupted) break;
   }
+}
+
+TEST_CASE("the next Open resumes an erasure that power loss has interrupted at any point",
+          "[scenario][not-leader]") {
+  const bool deletes_topic = GENERATE(true, false);
+  int resumed = 0;
+  for (int64_t last_call = 1, calls = 1; calls >= last_call - 1; ++last_call) {
+    INFO("power loss at call " << last_call);
+    SecretLog world(World::kMemoryFileSystem);
+    world.faults.ResetCounts();
+    world.faults.Intercept([last_call](const FaultFileSystem::Call& call) {
+      return call.number < last_call ? absl::OkStatus()
+                                     : FaultFileSystem::ErrorOf(Fault::kIoError, call);
+    });
+    (deletes_topic ? world.log.DeleteTopic("keys") : world.keys.DeleteRecords(0, 21)).IgnoreError();
+    calls = world.faults.Count();
+    world.place.file_system()->CutPower();
+    world.log = Log();
+    world.faults.Heal();
+    world.Open();
+    const auto keys = world.log.DescribeTopic("keys");
+    if (keys.ok() && keys->partitions[0].watermarks.log_start_offset == 0) continue;
+    resumed += world.WithSecret().empty() ? 0 : 1;
+    REQUIRE(world.log.Close().ok());
+    REQUIRE(world.WithSecret() == Paths());
+  }
+  CHECK(resumed > 0);
+}
+
+TEST_CASE("an erasure that a full disk has delayed survives restarts", "[scenario][not-leader]") {
+  SecretLog world(World::kMemoryFileSystem);
+  world.FillDisk();
+  REQUIRE(world.log.DeleteTopic("keys").ok());
+  if (GENERATE(false, true)) world.place.file_system()->CutPower();
+  world.log = Log();
+  world.faults.Heal();
+  world.Open();
+  REQUIRE(!world.WithSecret().empty());
+  world.place.file_system()->CutPower();
+  world.Open();
+  SECTION("in the background") { world.Pass(absl::Minutes(10)); }
+  SECTION("at Close") { REQUIRE(world.log.Close().ok()); }
+  CHECK(world.WithSecret() == Paths());
+}
+
+TEST_CASE("max.compaction.lag.ms erases a value that was compacted just before a crash",
+          "[scenario][not-leader]") {
+  SecretLog world(World::kMemoryFileSystem);
+  REQUIRE(world.log.AlterTopic("keys", {.configs = {{"max.compaction.lag.ms", "3600000"}}}).ok());
+  REQUIRE(world.keys.Append({.key = "ann"}).ok());
+  world.Pass(absl::Minutes(50));
+  const auto is_segment = [](const std::string& path) { return path.ends_with(".log"); };
+  for (Paths paths = world.WithSecret(); std::any_of(paths.begin(), paths.end(), is_segment);
+       paths = world.WithSecret()) {
+    world.Pass(absl::Seconds(20));
+  }
+  world.place.file_system()->CutPower();
+  world.Open();
+  REQUIRE(!world.WithSecret().empty());
+  world.Pass(absl::Minutes(10));
+  CHECK(world.WithSecret() == Paths());
 }
 
 TEST_CASE("DeleteTopic succeeds on a full disk, and erasing its data is reported and retried",
