@@ -167,6 +167,17 @@ void ShareGroups::ForgetUntouched(std::string_view group) {
   ForgetUntouchedLocked(group);
 }
 
+void ShareGroups::ForgetDeleted(std::string_view group, std::optional<int32_t> topic_id) {
+  MutexLock lock(&mutex_);
+  if (members_.contains(group)) return ForgetUntouchedLocked(group);
+  std::erase_if(queues_, [&](const auto& entry) {
+    const ShareStateKey& key = entry.first;
+    if (key.group != group || key.topic_id != topic_id.value_or(key.topic_id)) return false;
+    MutexLock queue_lock(&entry.second->mutex);
+    return entry.second->records.untouched();
+  });
+}
+
 void ShareGroups::ForgetUntouchedLocked(std::string_view group) {
   std::erase_if(queues_, [group](const auto& entry) {
     if (entry.first.group != group || entry.second.use_count() > 1) return false;

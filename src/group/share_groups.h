@@ -123,6 +123,10 @@ class ShareGroups {
   void ForgetTopic(int32_t topic_id);
   // Removes the group's queues that have no progress and are not referenced elsewhere.
   void ForgetUntouched(std::string_view group);
+  // Removes the queues whose progress was just deleted: those of one topic, or all of the group.
+  // Unless the group has a member again, it also removes those that another thread still
+  // references.
+  void ForgetDeleted(std::string_view group, std::optional<int32_t> topic_id = std::nullopt);
 
   // --- the stored state
   using Ends = std::array<int64_t, 2>;  // by ShareLog

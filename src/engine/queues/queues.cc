@@ -284,7 +284,9 @@ absl::Status Queues::Delete(std::string_view group) {
   for (const auto& queue : shares_.QueuesOf(group)) {
     states.push_back({queue->key, SharePartition().Unfinished()});
   }
-  return Replace(group, states);
+  EVENTLOG_RETURN_IF_ERROR(Replace(group, states));
+  shares_.ForgetDeleted(group);
+  return absl::OkStatus();
 }
 
 }  // namespace eventlog::inline v1::internal

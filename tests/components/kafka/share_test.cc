@@ -4,8 +4,10 @@
 #include <optional>
 #include <thread>
 
+#include "client/handle_access.h"
 #include "components/kafka/requests.h"
 #include "components/kafka/share_client.h"
+#include "engine/engine.h"
 #include "eventlog/kafka_server.h"
 #include "eventlog/testing/test_broker.h"
 #include "kafka/protocol/admin_messages.h"
@@ -375,6 +377,31 @@ TEST_CASE("admin clients can list share groups and describe, alter and delete th
   CHECK(drop() == ErrorCode::kNone);
   CHECK(drop() == ErrorCode::kGroupIdNotFound);
   CHECK(listed().empty());
+}
+
+TEST_CASE("a share group's deleted offsets are gone while another thread still uses its queue",
+          "[kafka]") {
+  OneMember group;
+  Log& log = group.broker.log();
+  Append(&log, 2);
+  CHECK(group.member->Take(2) == Offsets{0, 1});
+  CHECK(group.member->Acknowledge({{0, 0, {Type::kAccept}}}) == ErrorCode::kNone);
+  CHECK(group.member->AcknowledgeAt(-1, {}).error_code == ErrorCode::kNone);
+  CHECK(group.member->SendHeartbeat(-1).error_code == ErrorCode::kNone);
+  const auto in_use = internal::HandleAccess::State(log)->shares()->QueuesOf("g");
+  REQUIRE(in_use.size() == 1);
+
+  if (GENERATE(true, false)) {
+    DeleteShareGroupOffsetsRequest request;
+    request.group_id = "g";
+    request.topics = {{"t"}};
+    CHECK(group.member->client()->Call<DeleteShareGroupOffsetsResponse>(request, 0).error_code ==
+          ErrorCode::kNone);
+  } else {
+    CHECK(log.DeleteGroup("g").ok());
+  }
+  CHECK(log.CommittedOffsets("g").value().empty());
+  CHECK(log.ListGroups().value().empty());
 }
 
 TEST_CASE("share.auto.offset.reset determines where a share group starts", "[kafka]") {

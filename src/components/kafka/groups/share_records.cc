@@ -386,7 +386,7 @@ absl::Status ShareRecords::Delete(const std::string& group,
   internal::MutexLock lock(&mutex_);
   std::erase_if(known_[group],
                 [&](const auto& queue) { return topics.contains(queue->key.topic_id); });
-  engine_->shares()->ForgetUntouched(group);
+  for (const int32_t topic : topics) engine_->shares()->ForgetDeleted(group, topic);
   return absl::OkStatus();
 }
 
