@@ -161,9 +161,8 @@ struct ConnectorOptions {
   // The name of the connector, and of the group that stores its position in the log. Never empty. A
   // connector with a new name starts from the beginning.
   std::string name = {};
-  // For sinks: the topics to read, as in ConsumerOptions::topics. A topic need not exist yet. List
-  // the connector in TopicOptions::retain_for_groups if records must not expire before they are
-  // stored in the target.
+  // For sinks: the topics to read, as in ConsumerOptions::topics. A topic need not exist yet. The
+  // connector holds its records until the target has stored them (see Log::HoldRecords).
   std::vector<std::string> topics = {};
   // Modifies a record in transit, or drops it by returning false. Runs on the connector's thread
   // and must not throw. Not set: records pass through unchanged.

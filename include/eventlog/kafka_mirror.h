@@ -62,8 +62,8 @@ struct KafkaMirrorDescription {
 // A group of the log resumes in the cluster at exactly the next record, and keeps the metadata of
 // its offsets. The mirror updates the group's offsets as long as no other client does.
 //
-// While the cluster is unavailable, records wait in the log: list the mirror in
-// TopicOptions::retain_for_groups if they must not expire first. The mirror retries indefinitely,
+// While the cluster is unavailable, records wait in the log, and the mirror holds them (see
+// Log::HoldRecords) unless the log is read-only. The mirror retries indefinitely,
 // and Describe reports the error. If a newer mirror uses the same name, the older one waits until
 // the newer one has been inactive for a minute.
 //

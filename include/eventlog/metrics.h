@@ -17,6 +17,8 @@ namespace eventlog::inline v1 {
 // - eventlog_segments_bytes{topic,partition}: as TopicDescription::Partition::bytes.
 // - eventlog_group_lag_records{group,topic,partition}: as GroupDescription::Partition::lag; for a
 //   share group, the number of unfinished jobs.
+// - eventlog_group_held_records{group,topic}: the unfinished records for which retention or
+//   compaction waits (see Log::HoldRecords).
 // - eventlog_jobs_expired_total{group,topic}: a counter of the unfinished jobs that retention has
 //   deleted since this process began to write the log.
 // - eventlog_group_members{group}: the open consumers of each group except share groups, including

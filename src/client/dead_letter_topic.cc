@@ -67,19 +67,15 @@ absl::StatusOr<bool> DeadLetterTopic::Read(const Topic& topic, int32_t partition
                                            std::optional<int64_t> from) const {
   EVENTLOG_ASSIGN_OR_RETURN(
       Consumer consumer, log_->NewConsumer({.assignment = {{std::string(topic.name()), partition}},
-                                            .until = OffsetSpec::Latest()}));
+                                            .until = OffsetSpec::Latest(),
+                                            .auto_offset_reset = AutoOffsetReset::kEarliest}));
   if (from.has_value()) {
     EVENTLOG_RETURN_IF_ERROR(
         consumer.Seek({std::string(topic.name()), partition}, OffsetSpec::At(*from)));
   }
   ConsumerRecords records;
   do {
-    absl::Status polled = consumer.Poll(absl::ZeroDuration(), &records);
-    while (ReasonOf(polled) == ErrorReason::kBelowLogStart) {  // a concurrent deletion
-      polled = consumer.Seek(OffsetSpec::Earliest());
-      if (polled.ok()) polled = consumer.Poll(absl::ZeroDuration(), &records);
-    }
-    EVENTLOG_RETURN_IF_ERROR(polled);
+    EVENTLOG_RETURN_IF_ERROR(consumer.Poll(absl::ZeroDuration(), &records));
     for (const RecordView& record : records) {
       EVENTLOG_ASSIGN_OR_RETURN(const bool continues, visit(record));
       if (!continues) return false;

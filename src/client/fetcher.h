@@ -38,6 +38,7 @@ class PartitionFetcher : public PartitionOffsets {
   struct Origin {
     std::optional<int64_t> start;  // the first position, from a commit or auto_offset_reset
     bool is_sought = false;        // the application has set the position since
+    int64_t reported_end = 0;      // missed tombstones below this offset have been reported
   };
 
   using PartitionOffsets::PartitionOffsets;

@@ -18,7 +18,9 @@ namespace {
 // topic, and because the user may have named an ordinary topic by mistake.
 absl::Status CheckDeadLetterTopic(const std::string& group, const std::string& letters, Log* log) {
   EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer,
-                            log->NewConsumer({.topics = {letters}, .until = OffsetSpec::Latest()}));
+                            log->NewConsumer({.topics = {letters},
+                                              .until = OffsetSpec::Latest(),
+                                              .auto_offset_reset = AutoOffsetReset::kEarliest}));
   ConsumerRecords records;
   bool has_letters = false;
   bool has_records = false;
@@ -55,7 +57,9 @@ class Redriver {
         group_(removals_.group()) {}
 
   absl::StatusOr<RedriveCounts> Run() {
-    const ConsumerOptions options = {.group = group_, .topics = {std::string(letters_.name())}};
+    const ConsumerOptions options = {.group = group_,
+                                     .topics = {std::string(letters_.name())},
+                                     .auto_offset_reset = AutoOffsetReset::kEarliest};
     EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer, log_->NewConsumer(options));
     EVENTLOG_ASSIGN_OR_RETURN(ends_, consumer.ListOffsets(OffsetSpec::Latest()));
     EVENTLOG_RETURN_IF_ERROR(removals_.Load());

@@ -49,6 +49,9 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
 
   Engine* engine() const { return engine_.get(); }
   const ShareRetries& retries() const { return retries_; }
+  // Makes the group hold its unfinished jobs. If the log cannot be written now, as on a follower,
+  // Poll retries. The caller must hold a Call.
+  void HoldJobs();
   void Close();
   // Closes the consumer and leaves the group. Call it when the handle is destroyed; delivered
   // records may keep this object alive longer.
@@ -117,6 +120,7 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   bool joined_ = false;
   std::unique_ptr<WorkerRegistration> registration_;  // null unless created in a guest
   std::atomic<bool> closed_{false};
+  std::atomic<bool> holds_jobs_{false};
   std::atomic<std::size_t> next_{0};  // the partition that the next poll reads first
   Mutex waiters_mutex_;
   WaitSet waiters_{&waiters_mutex_};  // notified when closed_ is set

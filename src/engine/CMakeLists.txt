@@ -16,6 +16,7 @@ target_sources(eventlog_cold PRIVATE
   engine.cc engine_shared.cc log_options.cc
   maintenance/checkpointer.cc maintenance/compactor.cc maintenance/eraser.cc
   maintenance/retention_manager.cc maintenance/retention_rules.cc maintenance/seal_partitions.cc
+  maintenance/tombstone_readers.cc
   queues/job_outcomes.cc queues/queues_jobs.cc
   storage/destroy.cc storage/locked_directory.cc storage/log_loader.cc storage/log_storage.cc
   storage/recovery.cc

@@ -89,6 +89,7 @@ class ClusterLog {
   virtual absl::Status AlterOffsets(std::string_view group,
                                     absl::Span<const TopicPartitionOffset> offsets) = 0;
   virtual absl::Status DeleteGroup(std::string_view group) = 0;
+  virtual absl::Status HoldRecords() = 0;
   virtual absl::Status RunMaintenance() = 0;
   virtual absl::Status Backup() = 0;
   virtual std::string cluster_id() = 0;

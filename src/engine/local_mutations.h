@@ -80,6 +80,10 @@ class LocalMutations {
   absl::Status DeleteGroup(std::string_view group) const {
     return environment_.writes.groups->DeleteGroup(group);
   }
+  absl::Status ChangeNotes(std::string_view group,
+                           absl::Span<const TopicPartitionOffset> changes) const {
+    return environment_.writes.groups->ChangeNotes(group, changes);
+  }
   absl::StatusOr<GroupDescription> DescribeGroup(std::string_view group) const {
     return environment_.writes.groups->Describe(group);
   }

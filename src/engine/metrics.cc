@@ -139,6 +139,15 @@ std::string TextOfExpiredJobs(Engine* engine) {
   return expired.Text();
 }
 
+std::string TextOfHolds(Engine* engine) {
+  Metric held("eventlog_group_held_records", "gauge",
+              "Unfinished records of the group for which cleanup waits.");
+  for (const HeldRecords& each : engine->retention()->CountHeld()) {
+    held.Add({NameLabel("group", each.group), TopicLabel(each.topic)}, each.count);
+  }
+  return held.Text();
+}
+
 std::string TextOfGroups(Engine* engine) {
   Metric lags("eventlog_group_lag_records", "gauge", "Records that the group has not finished.");
   Metric members("eventlog_group_members", "gauge", "Open consumers of the group.");
@@ -241,10 +250,10 @@ std::string PrometheusText(Engine* engine) {
   poisoned.Add({}, is_poisoned ? 1 : 0);
   if (is_reopening) return poisoned.Text();
   engine->Refresh().IgnoreError();  // stale numbers are better than none
-  return TextOfPartitions(engine->topics()) + TextOfGroups(engine) + TextOfExpiredJobs(engine) +
-         TextOfConnectors(engine->connectors()->Count()) + TextOfSharing(*engine) +
-         TextOf(*engine->journal()->sync_times()) + TextOf(engine->storage().errors()) +
-         poisoned.Text();
+  return TextOfPartitions(engine->topics()) + TextOfGroups(engine) + TextOfHolds(engine) +
+         TextOfExpiredJobs(engine) + TextOfConnectors(engine->connectors()->Count()) +
+         TextOfSharing(*engine) + TextOf(*engine->journal()->sync_times()) +
+         TextOf(engine->storage().errors()) + poisoned.Text();
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -76,6 +76,9 @@ class Mutations {
   virtual absl::Status AlterOffsets(std::string_view group,
                                     absl::Span<const TopicPartitionOffset> offsets) = 0;
   virtual absl::Status DeleteGroup(std::string_view group) = 0;
+  // GroupOffsets::ChangeNotes.
+  virtual absl::Status ChangeNotes(std::string_view group,
+                                   absl::Span<const TopicPartitionOffset> changes) = 0;
   // This changes nothing, but only the owner knows all members of a group.
   virtual absl::StatusOr<GroupDescription> DescribeGroup(std::string_view group) = 0;
 

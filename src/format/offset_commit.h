@@ -6,6 +6,13 @@
 //
 // `offset` is the next offset to read. A leader_epoch of -1 means unknown. A null value deletes the
 // entry.
+//
+// An entry whose topic begins with "__:" is a note about the group, and not an offset:
+//
+//      "__:holds:" + name or pattern   the group holds these topics; `metadata` is an excluded
+//      topic
+//      "__:missed:" + topic            compaction has removed tombstones that the group had not
+//                                      read, from `metadata` (decimal) up to `offset` (exclusive)
 #pragma once
 
 #include <cstdint>
@@ -17,6 +24,10 @@
 namespace eventlog::inline v1::internal {
 
 inline constexpr uint16_t kOffsetCommitVersion = 1;
+
+inline constexpr std::string_view kHoldsNote = "__:holds:";
+inline constexpr std::string_view kMissedNote = "__:missed:";
+inline bool IsNote(std::string_view topic) { return topic.starts_with("__:"); }
 
 struct OffsetCommitKey {
   std::string group;

@@ -20,6 +20,7 @@ void OffsetStore::Start(std::vector<CommittedOffset> offsets, int64_t upto) {
   entries_.clear();
   idle_since_ms_.clear();
   records_.Start(upto);
+  note_changes_.fetch_add(1);
   for (CommittedOffset& offset : offsets) {
     if (offset.idle_since_ms != 0 && !live_.contains(offset.key.group)) {
       idle_since_ms_[offset.key.group] = offset.idle_since_ms;
@@ -33,6 +34,7 @@ void OffsetStore::Apply(const OffsetCommitKey& key, const std::optional<OffsetCo
   MutexLock lock(&mutex_);
   if (record_offset < records_.upto()) return;
   NoteUse(key.group);
+  if (IsNote(key.topic)) note_changes_.fetch_add(1);
   records_.Add(record_offset, OffsetUpdate{key, value},
                [entries = &entries_](const OffsetUpdate& update) { update.AddTo(entries); });
 }
@@ -93,13 +95,22 @@ OffsetStore::Entries OffsetStore::NewestOf(std::string_view group) const {
   return newest;
 }
 
-std::vector<TopicPartitionOffset> OffsetStore::Committed(std::string_view group) const {
+std::vector<TopicPartitionOffset> OffsetStore::EntriesOf(std::string_view group, bool notes) const {
   std::vector<TopicPartitionOffset> offsets;
   MutexLock lock(&mutex_);
   for (const auto& [key, value] : NewestOf(group)) {
+    if (IsNote(key.topic) != notes) continue;
     offsets.push_back({key.topic, key.partition, value.offset, value.leader_epoch, value.metadata});
   }
   return offsets;
+}
+
+std::vector<TopicPartitionOffset> OffsetStore::Committed(std::string_view group) const {
+  return EntriesOf(group, /*notes=*/false);
+}
+
+std::vector<TopicPartitionOffset> OffsetStore::NotesOf(std::string_view group) const {
+  return EntriesOf(group, /*notes=*/true);
 }
 
 std::optional<OffsetCommitValue> OffsetStore::Committed(const OffsetCommitKey& key) const {
@@ -113,15 +124,38 @@ std::optional<OffsetCommitValue> OffsetStore::Committed(const OffsetCommitKey& k
   return at->second;
 }
 
-std::vector<std::string> OffsetStore::Groups() const {
-  std::set<std::string> groups;
+std::vector<CommittedOffset> OffsetStore::Select(
+    absl::FunctionRef<bool(const OffsetCommitKey&)> is_wanted) const {
+  Entries newest;
   MutexLock lock(&mutex_);
-  for (const auto& [key, value] : entries_) groups.insert(groups.end(), key.group);
-  for (const auto& [record_offset, update] : records_.ahead()) {
-    groups.erase(update.key.group);
-    if (!NewestOf(update.key.group).empty()) groups.insert(update.key.group);
+  for (const auto& entry : entries_) {
+    if (is_wanted(entry.first)) newest.insert(newest.end(), entry);
   }
-  return {groups.begin(), groups.end()};
+  for (const auto& [record_offset, update] : records_.ahead()) {
+    if (is_wanted(update.key)) update.AddTo(&newest);
+  }
+  std::vector<CommittedOffset> selected;
+  selected.reserve(newest.size());
+  for (auto& [key, value] : newest) selected.push_back({key, std::move(value)});
+  return selected;
+}
+
+std::vector<std::string> OffsetStore::Groups() const {
+  std::vector<std::string> groups;
+  for (CommittedOffset& each : Select([](const auto& key) { return !IsNote(key.topic); })) {
+    if (groups.empty() || groups.back() != each.key.group)
+      groups.push_back(std::move(each.key.group));
+  }
+  return groups;
+}
+
+std::vector<CommittedOffset> OffsetStore::CommittedIn(std::string_view topic,
+                                                      int32_t partition) const {
+  return Select([&](const auto& key) { return key.partition == partition && key.topic == topic; });
+}
+
+std::vector<CommittedOffset> OffsetStore::Notes() const {
+  return Select([](const auto& key) { return IsNote(key.topic); });
 }
 
 absl::Status CheckGroupName(std::string_view group) {

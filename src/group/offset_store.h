@@ -7,6 +7,7 @@
 // applied a second time can be ignored.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -15,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "base/mutex.h"
 #include "eventlog/record.h"
@@ -53,6 +55,14 @@ class OffsetStore {
   std::vector<TopicPartitionOffset> Committed(std::string_view group) const;
   std::optional<OffsetCommitValue> Committed(const OffsetCommitKey& key) const;
   std::vector<std::string> Groups() const;
+  // Returns the groups that have committed an offset in the partition.
+  std::vector<CommittedOffset> CommittedIn(std::string_view topic, int32_t partition) const;
+
+  // Return notes (see offset_commit.h), which the methods above that list offsets or groups omit.
+  std::vector<CommittedOffset> Notes() const;
+  std::vector<TopicPartitionOffset> NotesOf(std::string_view group) const;
+  // Increases whenever a note may have changed. Never negative.
+  int64_t note_changes() const { return note_changes_.load(std::memory_order_acquire); }
 
   // Marks the group as having a live member. Only one caller can do so at a time. Fails with
   // FailedPrecondition (kGroupActive) if it is already marked, or with Unavailable if it was marked
@@ -85,12 +95,18 @@ class OffsetStore {
   };
 
   Entries NewestOf(std::string_view group) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Returns the current entries that `is_wanted` selects, sorted by key.
+  std::vector<CommittedOffset> Select(
+      absl::FunctionRef<bool(const OffsetCommitKey&)> is_wanted) const EVENTLOG_LOCKS(mutex_);
+  std::vector<TopicPartitionOffset> EntriesOf(std::string_view group, bool notes) const
+      EVENTLOG_LOCKS(mutex_);
   std::optional<int64_t> IdleSince(const std::string& group, int64_t now_ms)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void NoteUse(std::string_view group) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void AwaitBriefMembersLocked(std::string_view group) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status Join(std::string_view group, bool briefly) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
+  std::atomic<int64_t> note_changes_{0};
   mutable Mutex mutex_;
   Entries entries_ ABSL_GUARDED_BY(mutex_);
   InOrder<OffsetUpdate> records_ ABSL_GUARDED_BY(mutex_);

@@ -168,6 +168,15 @@ absl::StatusOr<StoredLog::Queues> StoredLog::ReadQueues() const {
   return DescribeQueues(&groups);
 }
 
+absl::Status StoredLog::ReadHolds(
+    absl::FunctionRef<absl::Status(const internal::Holds&)> use) const {
+  internal::OffsetStore offsets;
+  internal::ShareGroups groups(&offsets);
+  EVENTLOG_RETURN_IF_ERROR(LoadOffsets(&offsets, /*applies_deletions=*/true));
+  EVENTLOG_RETURN_IF_ERROR(LoadShares(&groups));
+  return use(internal::Holds(&offsets, &groups));
+}
+
 absl::StatusOr<std::vector<internal::CommittedOffset>> StoredLog::ReadOffsets(
     bool applies_deletions) const {
   internal::OffsetStore store;

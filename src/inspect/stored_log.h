@@ -10,10 +10,12 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "eventlog/file_system.h"
 #include "eventlog/record.h"
 #include "format/catalog_file.h"
+#include "group/holds.h"
 #include "group/share_groups.h"
 #include "inspect/log_tail.h"
 #include "inspect/stored_partition.h"
@@ -54,6 +56,8 @@ class StoredLog {
   // The states of each share group, sorted by topic and partition.
   using Queues = std::map<std::string, std::vector<QueueState>>;
   absl::StatusOr<Queues> ReadQueues() const;
+  // Calls `use` with the holds of all groups, and returns its result.
+  absl::Status ReadHolds(absl::FunctionRef<absl::Status(const internal::Holds&)> use) const;
 
   // These return the complete state, as a checkpoint would store it. Without `applies_deletions`,
   // the offsets include those that were deleted since the log's checkpoint.

@@ -123,11 +123,11 @@ bool IsRollOverdue(const Partition& partition, int64_t now_ms) {
 }
 
 Compaction::Compaction(std::shared_ptr<Partition> partition, FileCache* files, const LogTime* time,
-                       bool everything, TombstoneGuard keeps_tombstone)
+                       bool everything, TombstoneGuard* guard)
     : partition_(std::move(partition)),
       files_(files),
       time_(time),
-      keeps_tombstone_(std::move(keeps_tombstone)),
+      guard_(guard),
       config_(partition_->config()),
       segments_(SegmentsFor(*partition_, everything, time->NowMs())),
       has_unreadable_(HasUnreadable(*partition_)),
@@ -201,8 +201,11 @@ absl::StatusOr<bool> Compaction::DoStep(int64_t max_bytes) {
 }
 
 absl::Status Compaction::Rewrite(int64_t max_bytes) {
-  EVENTLOG_ASSIGN_OR_RETURN(const bool copied, rewriter_->Copy(max_bytes));
-  return copied ? EndRewrite() : absl::OkStatus();
+  EVENTLOG_ASSIGN_OR_RETURN(bool is_ready, rewriter_->Copy(max_bytes));
+  if (is_ready && guard_ != nullptr) {
+    EVENTLOG_ASSIGN_OR_RETURN(is_ready, guard_->MayInstall());
+  }
+  return is_ready ? EndRewrite() : absl::OkStatus();
 }
 
 // Whether rewriting the segment would remove records from it, or set the delete horizon of its
@@ -265,7 +268,7 @@ absl::Status Compaction::BeginRewrite() {
                    // Older segments are already compacted, so they contain no values for the keys
                    // of these tombstones.
                    .drop_tombstones = !has_unreadable_,
-                   .keeps_tombstone = keeps_tombstone_});
+                   .guard = guard_});
   return absl::OkStatus();
 }
 

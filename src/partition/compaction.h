@@ -39,9 +39,9 @@ bool IsRollOverdue(const Partition& partition, int64_t now_ms);
 class Compaction {
  public:
   // If `everything` is set, also compacts records younger than min.compaction.lag.ms. Only segments
-  // that the durable checkpoint covers are compacted.
+  // that the durable checkpoint covers are compacted. `guard` must outlive this object.
   Compaction(std::shared_ptr<Partition> partition, FileCache* files, const LogTime* time,
-             bool everything, TombstoneGuard keeps_tombstone = nullptr);
+             bool everything, TombstoneGuard* guard = nullptr);
 
   // Performs the next step, which reads about `max_bytes`. Returns whether the compaction is
   // complete. An error also ends the compaction. When it ends, the result is stored in the
@@ -71,7 +71,7 @@ class Compaction {
   const std::shared_ptr<Partition> partition_;
   FileCache* const files_;
   const LogTime* const time_;
-  const TombstoneGuard keeps_tombstone_;
+  TombstoneGuard* const guard_;
   const PartitionConfig config_;
   const std::vector<std::shared_ptr<Segment>> segments_;
   const bool has_unreadable_;  // older segments are skipped because of corruption

@@ -169,9 +169,9 @@ bool SegmentRewriter::DropsTombstones(const BatchHeader& header) const {
          rules_.now_ms >= header.delete_horizon_ms;
 }
 
-bool SegmentRewriter::KeepsTombstone(const EncodedRecord& record) const {
-  return rules_.keeps_tombstone != nullptr && record.key != nullptr &&
-         rules_.keeps_tombstone({record.key, record.key_size});
+bool SegmentRewriter::KeepsTombstone(const EncodedRecord& record, int64_t offset) const {
+  return rules_.guard != nullptr && record.key != nullptr &&
+         rules_.guard->Keeps({record.key, record.key_size}, offset);
 }
 
 // Returns the delete horizon, the time after which tombstones may be removed, for a batch that
@@ -216,8 +216,9 @@ absl::StatusOr<SegmentRewriter::Remains> SegmentRewriter::SelectEach(const Store
     }
     last_delta = record.offset_delta;
     const bool tombstone = IsTombstone(record);
-    if (IsSuperseded(header.base_offset + record.offset_delta) ||
-        (tombstone && drops_tombstones && !KeepsTombstone(record))) {
+    const int64_t offset = header.base_offset + record.offset_delta;
+    if (IsSuperseded(offset) ||
+        (tombstone && drops_tombstones && !KeepsTombstone(record, offset))) {
       selected_.append(kept_from, at);
       kept_from = left.data();
       continue;

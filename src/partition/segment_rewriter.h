@@ -12,7 +12,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <iterator>
 #include <map>
 #include <memory>
@@ -40,8 +39,16 @@ struct RewriteSource {
   std::vector<uint32_t> superseded = {};  // ascending deltas from the segment's base offset
 };
 
-// Returns whether this key's tombstone must be kept past its delete horizon.
-using TombstoneGuard = std::function<bool(std::string_view key)>;
+// Decides which tombstones must be kept past their delete horizon.
+class TombstoneGuard {
+ public:
+  virtual ~TombstoneGuard() = default;
+  // Called in offset order. If it returns false, the tombstone is dropped.
+  virtual bool Keeps(std::string_view key, int64_t offset) = 0;
+  // Whether a segment without the dropped tombstones may be installed now. False: the compaction
+  // asks again in its next step. An error ends the compaction.
+  virtual absl::StatusOr<bool> MayInstall() = 0;
+};
 
 struct RewriteRules {
   int64_t batch_bytes = 64 << 10;  // adjacent batches are merged up to this size
@@ -52,7 +59,7 @@ struct RewriteRules {
   // Whether expired tombstones may be removed. Set it only if no older segment contains a value for
   // their keys, because that value would reappear.
   bool drop_tombstones = false;
-  TombstoneGuard keeps_tombstone = {};  // if null, no expired tombstone is kept
+  TombstoneGuard* guard = nullptr;  // if null, no expired tombstone is kept
 };
 
 struct RewriteStats {
@@ -109,7 +116,7 @@ class SegmentRewriter {
   bool IsSuperseded(int64_t offset);
   bool HasSuperseded(int64_t end_offset) const;
   bool DropsTombstones(const BatchHeader& header) const;
-  bool KeepsTombstone(const EncodedRecord& record) const;
+  bool KeepsTombstone(const EncodedRecord& record, int64_t offset) const;
   int64_t DeleteHorizonMs(const BatchHeader& header) const;
   bool IsSmall(const Remains& remains) const {
     return std::ssize(remains.records) < rules_.batch_bytes / 2;

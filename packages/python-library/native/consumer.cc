@@ -140,12 +140,13 @@ void BindConsumer(nb::module_& module) {
           "join",
           [](OpenLog& open, const std::string& group, Topics topics, bool at_end, bool share,
              bool read_committed) {
-            return new Reader(open, {.group = group,
-                                     .topics = topics,
-                                     .auto_offset_reset = at_end ? AutoOffsetReset::kLatest
-                                                                 : AutoOffsetReset::kEarliest,
-                                     .assignor = share ? Assignor::kUniform : Assignor::kExclusive,
-                                     .isolation_level = ToIsolation(read_committed)});
+            return new Reader(open,
+                              {.group = group,
+                               .topics = topics,
+                               .auto_offset_reset = at_end ? AutoOffsetReset::kStartAtLatest
+                                                           : AutoOffsetReset::kStartAtEarliest,
+                               .assignor = share ? Assignor::kUniform : Assignor::kExclusive,
+                               .isolation_level = ToIsolation(read_committed)});
           },
           nb::keep_alive<0, 1>())
       .def_static(

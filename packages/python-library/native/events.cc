@@ -17,6 +17,7 @@ int LevelOf(LogEvent::Kind kind) {
       return kInfo;
     case LogEvent::Kind::kOwnerSilent:
     case LogEvent::Kind::kErasureIncomplete:
+    case LogEvent::Kind::kRetentionHeld:
       return kWarning;
     default:
       return kError;

@@ -83,8 +83,7 @@ void Reset(OpenLog& open, const std::string& group, const std::string& name, Off
 nb::tuple TopicSettings(OpenLog& open, const std::string& name) {
   const TopicOptions options = Run([&] { return open.log.DescribeTopic(name); }).options;
   return nb::make_tuple(absl::ToDoubleSeconds(options.retention.value_or(absl::InfiniteDuration())),
-                        options.retention_bytes, ToTexts(options.retain_for_groups),
-                        options.key_index.value_or(false),
+                        ToTexts(options.retain_for_groups), options.key_index.value_or(false),
                         options.durability == Durability::kProcess);
 }
 
@@ -96,6 +95,7 @@ nb::list Fetch(OpenLog& open, const std::string& topic, int32_t partition, int64
     EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer,
                               open.log.NewConsumer({.assignment = {{topic, partition}},
                                                     .from = OffsetSpec::At(offset),
+                                                    .auto_offset_reset = AutoOffsetReset::kEarliest,
                                                     .max_poll_records = limit}));
     do {
       EVENTLOG_RETURN_IF_ERROR(consumer.Poll(absl::ZeroDuration(), &records));
@@ -159,6 +159,12 @@ void BindLog(nb::module_& module) {
            [](OpenLog& open) { return ToTexts(Run([&] { return open.log.ListGroups(); })); })
       .def("delete_group",
            [](OpenLog& open, Name name) { Run([&] { return open.log.DeleteGroup(name); }); })
+      .def("hold_records",
+           [](OpenLog& open, Name group, const std::vector<std::string>& topics, bool adds) {
+             Run([&] {
+               return open.log.HoldRecords({.group = group, .topics = topics, .adds = adds});
+             });
+           })
       .def("topic_settings", TopicSettings)
       .def("fetch", Fetch)
       .def("committed", Committed)

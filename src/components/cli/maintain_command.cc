@@ -22,6 +22,10 @@ using Freed = std::map<TopicPartition, int64_t>;
 // `freed` may be read once the log is closed.
 Observer NoteFreed(Freed* freed) {
   return [freed, mutex = std::make_shared<internal::Mutex>()](const LogEvent& event) {
+    if (event.kind == LogEvent::Kind::kUnreadDeleted ||
+        event.kind == LogEvent::Kind::kRetentionHeld) {
+      Note(std::string(event.message));
+    }
     if (event.kind != LogEvent::Kind::kRetained && event.kind != LogEvent::Kind::kCompacted) return;
     const internal::MutexLock lock(mutex.get());
     (*freed)[{std::string(event.topic), event.partition}] += event.bytes;

@@ -71,7 +71,9 @@ absl::StatusOr<Log> OpenExistingLog(const std::string& directory) {
 
 absl::StatusOr<Log> OpenToRun(LogOptions options) {
   options.observer = [](const LogEvent& event) {
-    if (event.kind == LogEvent::Kind::kPoisoned || event.kind == LogEvent::Kind::kStorageError) {
+    if (event.kind == LogEvent::Kind::kPoisoned || event.kind == LogEvent::Kind::kStorageError ||
+        event.kind == LogEvent::Kind::kUnreadDeleted ||
+        event.kind == LogEvent::Kind::kRetentionHeld) {
       Note(std::string(event.message));
     }
   };

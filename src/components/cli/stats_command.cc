@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "catalog/topic_config.h"
 #include "cli/commands.h"
 #include "cli/count_note.h"
 #include "cli/disk_usage.h"
@@ -26,6 +27,9 @@ struct TopicStats {
   int64_t bytes = 0;
   std::optional<int64_t> oldest_ms = {};
   std::optional<int64_t> newest_ms = {};
+  int32_t id = 0;
+  internal::TopicConfig config = {};
+  std::vector<Watermarks> ends = {};  // of each partition
 };
 
 // The lag of a consumer group in one topic, summed over the partitions for which the group has
@@ -40,6 +44,7 @@ struct GroupStats {
 struct LogStats {
   std::vector<TopicStats> topics = {};
   std::vector<GroupStats> groups = {};
+  std::vector<internal::HeldRecords> holds = {};
   std::optional<ReplicaReport> replica = {};  // set if the log is a replica
   int64_t journal_bytes = 0;
   int64_t disk_bytes = 0;  // size of all files, including reserved space
@@ -48,13 +53,17 @@ struct LogStats {
 
 absl::StatusOr<TopicStats> CollectTopic(const inspect::StoredLog& log,
                                         const internal::CatalogTopic& topic) {
-  TopicStats stats{.name = topic.name, .partitions = topic.partitions};
+  TopicStats stats{.name = topic.name, .partitions = topic.partitions, .id = topic.id};
+  EVENTLOG_ASSIGN_OR_RETURN(stats.config,
+                            internal::FromConfigPairs(topic.partitions, topic.configs));
   for (int32_t i = 0; i < topic.partitions; ++i) {
     EVENTLOG_ASSIGN_OR_RETURN(inspect::StoredPartition partition, log.OpenPartition(topic, i));
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t bytes, partition.Bytes());
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t records, partition.RecordCount());
     EVENTLOG_ASSIGN_OR_RETURN(const auto oldest_ms, partition.OldestTimestampMs());
     EVENTLOG_ASSIGN_OR_RETURN(const auto newest_ms, partition.NewestTimestampMs());
+    stats.ends.push_back({.log_start_offset = partition.log_start_offset(),
+                          .high_watermark = partition.end_offset()});
     stats.records += records;
     stats.bytes += bytes;
     if (oldest_ms.has_value()) {
@@ -97,6 +106,13 @@ absl::StatusOr<LogStats> Collect(const std::string& directory) {
     stats.topics.push_back(*std::move(of_topic));
   }
   EVENTLOG_ASSIGN_OR_RETURN(stats.groups, CollectGroups(log));
+  EVENTLOG_RETURN_IF_ERROR(log.ReadHolds([&stats](const internal::Holds& holds) {
+    for (const TopicStats& topic : stats.topics) {
+      const auto held = holds.Count({topic.name, topic.id, &topic.config}, topic.ends);
+      stats.holds.insert(stats.holds.end(), held.begin(), held.end());
+    }
+    return absl::OkStatus();
+  }));
   EVENTLOG_ASSIGN_OR_RETURN(stats.replica, ReadReplicaReport(directory));
   stats.journal_bytes = BytesUnder(internal::JournalDirectory(directory));
   stats.disk_bytes = BytesUnder(directory);
@@ -123,6 +139,10 @@ std::string PlainText(const std::string& directory, const LogStats& stats) {
     groups.Add({group.group, group.topic, std::to_string(group.partitions),
                 group.lag.has_value() ? std::to_string(*group.lag) : "-"});
   }
+  Table holds({"cleanup waits for", "topic", "unfinished"});
+  for (const internal::HeldRecords& held : stats.holds) {
+    holds.Add({held.group, held.topic, std::to_string(held.count)});
+  }
   std::string text =
       fmt::format("{}: {} topics, {} partitions, {} records; {} on disk, of which the journal {}\n",
                   directory, stats.topics.size(), partitions, records, HumanBytes(stats.disk_bytes),
@@ -130,6 +150,7 @@ std::string PlainText(const std::string& directory, const LogStats& stats) {
   if (stats.replica.has_value()) text += "A replica that " + ToText(*stats.replica);
   if (!topics.empty()) text += "\n" + topics.ToString();
   if (!groups.empty()) text += "\n" + groups.ToString();
+  if (!holds.empty()) text += "\n" + holds.ToString();
   text += stats.count_note;
   return text;
 }
@@ -155,6 +176,11 @@ std::string JsonText(const LogStats& stats) {
     entry["partitions"] = group.partitions;
     entry["lag"] = OrNull(group.lag);
     json["groups"].push_back(std::move(entry));
+  }
+  json["holds"] = nlohmann::ordered_json::array();
+  for (const internal::HeldRecords& held : stats.holds) {
+    json["holds"].push_back(
+        {{"group", held.group}, {"topic", held.topic}, {"records", held.count}});
   }
   if (stats.replica.has_value()) json["replica"] = ToJson(*stats.replica);
   json["journal_bytes"] = stats.journal_bytes;

@@ -52,6 +52,10 @@ absl::StatusOr<Consumer> SinkTransfer::NewReader() {
 
 absl::Status SinkTransfer::Open(const Consumer* member) {
   member_ = member;
+  if (!log_.is_read_only()) {
+    EVENTLOG_RETURN_IF_ERROR(
+        log_->HoldRecords({options_.name, options_.topics, options_.dead_letter_topic}));
+  }
   EVENTLOG_ASSIGN_OR_RETURN(Consumer reader, NewReader());
   {
     MutexLock lock(&mutex_);

@@ -71,7 +71,7 @@ absl::Status KafkaConsumer::UpdateSubscription(bool is_first) {
 }
 
 OffsetSpec KafkaConsumer::StartWithoutGroup() const {
-  return options_.from.value_or(options_.auto_offset_reset == AutoOffsetReset::kLatest
+  return options_.from.value_or(internal::StartsAtLatest(options_.auto_offset_reset)
                                     ? OffsetSpec::Latest()
                                     : OffsetSpec::Earliest());
 }

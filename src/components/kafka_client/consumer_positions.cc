@@ -44,8 +44,8 @@ absl::StatusOr<int64_t> KafkaConsumer::CommittedOrReset(const TopicPartition& pa
                                  partition.topic, partition.partition));
   }
   return Resolve(*client_, partition,
-                 options_.auto_offset_reset == AutoOffsetReset::kLatest ? OffsetSpec::Latest()
-                                                                        : OffsetSpec::Earliest());
+                 internal::StartsAtLatest(options_.auto_offset_reset) ? OffsetSpec::Latest()
+                                                                      : OffsetSpec::Earliest());
 }
 
 absl::StatusOr<int64_t> KafkaConsumer::Lookup(const TopicPartition& partition,
@@ -67,7 +67,7 @@ absl::Status KafkaConsumer::MoveTo(PartitionStates::iterator state, int64_t offs
         rd_kafka_seek_partitions(client_->get(), list.get(), /*timeout_ms=*/-1);
     EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(error, "seeking"));
     const rd_kafka_resp_err_t moved = list->elems[0].err;
-    if (moved == RD_KAFKA_RESP_ERR__STATE && options_.auto_offset_reset == AutoOffsetReset::kNone) {
+    if (moved == RD_KAFKA_RESP_ERR__STATE && stops()) {
       EVENTLOG_RETURN_IF_ERROR(Reassign(to));  // the partition may have stopped
       break;
     }
@@ -85,19 +85,33 @@ absl::Status KafkaConsumer::MoveTo(PartitionStates::iterator state, int64_t offs
 }
 
 absl::Status KafkaConsumer::RestartStoppedPartitions() {
-  for (auto state = assigned_.begin(); state != assigned_.end(); ++state) {
-    if (!state->second.stopped || state->second.paused) continue;
-    EVENTLOG_ASSIGN_OR_RETURN(const int64_t position, Position(state->first));
-    const absl::Status valid = Lookup(state->first, OffsetSpec::At(position)).status();
+  std::vector<TopicPartitionOffset> moved;
+  internal::Losses losses;
+  const auto restart = [&](PartitionStates::iterator state) -> absl::Status {
+    const TopicPartition& partition = state->first;
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t position, Position(partition));
+    const absl::Status valid = Lookup(partition, OffsetSpec::At(position)).status();
+    const int64_t nearest = ActualOffset(valid).value_or(position);
     if (ReasonOf(valid) == ErrorReason::kBeyondHighWatermark) {
       return internal::WithActualOffset(
-          MakeError(ErrorReason::kLogTruncated, std::string(valid.message())),
-          *ActualOffset(valid));
+          MakeError(ErrorReason::kLogTruncated, std::string(valid.message())), nearest);
     }
-    EVENTLOG_RETURN_IF_ERROR(valid);
-    EVENTLOG_RETURN_IF_ERROR(MoveTo(state, position));
+    const bool skips = nearest > position && internal::ReportsLosses(options_.auto_offset_reset);
+    if (!skips) EVENTLOG_RETURN_IF_ERROR(valid);
+    EVENTLOG_RETURN_IF_ERROR(MoveTo(state, nearest));
+    if (!skips) return absl::OkStatus();
+    losses.AddRecords(partition, position, nearest);
+    moved.push_back({partition.topic, partition.partition, nearest});
+    return absl::OkStatus();
+  };
+  absl::Status status;
+  for (auto state = assigned_.begin(); status.ok() && state != assigned_.end(); ++state) {
+    if (state->second.stopped && !state->second.paused) status = restart(state);
   }
-  return absl::OkStatus();
+  if (moved.empty()) return status;
+  // If the commit fails, the loss is reported again after a restart.
+  if (has_group()) Commit(moved).IgnoreError();
+  return losses.Report(options_.group);
 }
 
 absl::Status KafkaConsumer::SeekAll(const OffsetSpec& to) {

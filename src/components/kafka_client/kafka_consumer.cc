@@ -62,9 +62,9 @@ KafkaConsumer::KafkaConsumer(std::shared_ptr<Session> session, ConsumerOptions o
     : session_(std::move(session)), options_(std::move(options)), subscription_(options_.topics) {}
 
 Configs KafkaConsumer::OwnConfigs() const {
-  const char* reset = "earliest";
+  const char* reset = "error";
+  if (options_.auto_offset_reset == AutoOffsetReset::kEarliest) reset = "earliest";
   if (options_.auto_offset_reset == AutoOffsetReset::kLatest) reset = "latest";
-  if (options_.auto_offset_reset == AutoOffsetReset::kNone) reset = "error";
   Configs configs = {
       // librdkafka requires a group ID even if the consumer never commits.
       {"group.id", has_group() ? options_.group : "eventlog-" + session_->name()},
@@ -311,8 +311,7 @@ bool KafkaConsumer::caught_up() const {
 }
 
 bool KafkaConsumer::has_stopped_partition() const {
-  return options_.auto_offset_reset == AutoOffsetReset::kNone &&
-         std::any_of(assigned_.begin(), assigned_.end(), [](const auto& entry) {
+  return stops() && std::any_of(assigned_.begin(), assigned_.end(), [](const auto& entry) {
            return entry.second.stopped && !entry.second.paused;
          });
 }

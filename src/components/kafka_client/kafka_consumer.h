@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "client/losses.h"
 #include "engine/cluster_handles.h"
 #include "eventlog/clock.h"
 #include "group/subscription.h"
@@ -56,7 +57,7 @@ class KafkaConsumer final : public internal::ClusterConsumer {
     std::optional<int64_t> until = {};
     std::optional<int64_t> end = {};  // set when the end of the partition was reached
     bool paused = false;
-    bool stopped = false;  // librdkafka found no valid position, and auto_offset_reset is kNone
+    bool stopped = false;  // librdkafka found no valid position; see stops()
   };
   using PartitionStates = std::map<TopicPartition, PartitionState>;
   // A record, and the event that owns its bytes.
@@ -71,10 +72,14 @@ class KafkaConsumer final : public internal::ClusterConsumer {
   bool has_group() const { return !options_.group.empty(); }
   bool is_member() const { return has_group() && !options_.topics.empty(); }
   // Whether the start offset of a partition is resolved when it is assigned. librdkafka does that
-  // later, and kLatest would then skip the records that were appended in between.
+  // later, and kLatest would then skip the records that were appended in between. It also cannot
+  // tell a missing offset from a deleted one.
   bool resolves_start() const {
-    return !has_group() || options_.auto_offset_reset == AutoOffsetReset::kLatest;
+    return !has_group() || options_.auto_offset_reset == AutoOffsetReset::kLatest ||
+           internal::ReportsLosses(options_.auto_offset_reset);
   }
+  // Whether librdkafka stops a partition that has no valid position, instead of resetting it.
+  bool stops() const { return !internal::SkipsLosses(options_.auto_offset_reset); }
   absl::Status CheckOpen() const;
   Configs OwnConfigs() const;
   absl::Status Start();
@@ -120,7 +125,8 @@ class KafkaConsumer final : public internal::ClusterConsumer {
   absl::StatusOr<int64_t> Lookup(const TopicPartition& partition, const OffsetSpec& spec);
   // Returns the committed offset, or else the offset that auto_offset_reset selects.
   absl::StatusOr<int64_t> CommittedOrReset(const TopicPartition& partition);
-  // Fails if the position of a stopped partition is still invalid, and otherwise restarts it.
+  // Fails if the position of a stopped partition is still invalid, and otherwise restarts it. A
+  // consumer that reports losses also restarts it after deleted records, and fails once.
   absl::Status RestartStoppedPartitions();
   absl::Status CommitWhenDue();
 

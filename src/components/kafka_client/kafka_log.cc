@@ -197,6 +197,11 @@ absl::Status KafkaLog::RunMaintenance() {  // a cluster runs its own maintenance
   return SessionCall(session_.get()).status();
 }
 
+absl::Status KafkaLog::HoldRecords() {
+  return absl::UnimplementedError(
+      "Log::HoldRecords: Kafka cannot retain records until a group has read them");
+}
+
 absl::Status KafkaLog::Backup() {
   return absl::UnimplementedError(
       "Log::Backup: not supported on a Kafka cluster, which relies on replication");

@@ -35,6 +35,7 @@ class KafkaLog final : public internal::ClusterLog {
                             absl::Span<const TopicPartitionOffset> offsets) override;
   absl::Status DeleteGroup(std::string_view group) override;
   absl::Status RunMaintenance() override;
+  absl::Status HoldRecords() override;
   absl::Status Backup() override;
   std::string cluster_id() override;
   absl::Status Reopen() override;

@@ -87,9 +87,11 @@ absl::StatusOr<std::vector<std::string>> FindRejected(Log& log, const std::strin
     if (-ahead > limits.max_behind) note("message.timestamp.before.max.ms", record, date());
     return false;
   };
-  EVENTLOG_ASSIGN_OR_RETURN(
-      auto reader,
-      log.NewConsumer({.topics = {topic}, .until = OffsetSpec::Latest(), .filter = inspect}));
+  EVENTLOG_ASSIGN_OR_RETURN(auto reader,
+                            log.NewConsumer({.topics = {topic},
+                                             .until = OffsetSpec::Latest(),
+                                             .auto_offset_reset = AutoOffsetReset::kEarliest,
+                                             .filter = inspect}));
   ConsumerRecords records;
   do EVENTLOG_RETURN_IF_ERROR(reader.Poll(absl::ZeroDuration(), &records));
   while (!records.caught_up());

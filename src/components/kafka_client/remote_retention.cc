@@ -61,6 +61,7 @@ absl::StatusOr<std::string> FindRemoteDeletion(Log& log, const std::string& topi
   EVENTLOG_ASSIGN_OR_RETURN(auto reader,
                             log.NewConsumer({.topics = {topic},
                                              .until = OffsetSpec::ForTimestamp(expired),
+                                             .auto_offset_reset = AutoOffsetReset::kEarliest,
                                              .max_poll_records = 1,
                                              .filter = was_imported}));
   ConsumerRecords records;

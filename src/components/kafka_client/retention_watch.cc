@@ -36,7 +36,8 @@ bool RetentionWatch::IsExpiring(const TopicPartition& partition, int64_t next) {
   const auto most = static_cast<double>(topic->options.retention_bytes);
   if (most > 0 && missing * static_cast<double>(now.bytes) > kWarningThreshold * most) return true;
   const absl::Duration retention = topic->options.retention.value_or(absl::InfiniteDuration());
-  if (retention == absl::InfiniteDuration()) return false;
+  // Only a mirror that can write to the log holds its records against retention by time.
+  if (retention == absl::InfiniteDuration() || !log_.is_read_only()) return false;
   const auto age = AgeOf(partition, next);
   return age.ok() && *age > kWarningThreshold * retention;
 }

@@ -17,6 +17,7 @@ absl::Status GlobalTables::Open(Log* log, const Topology& topology) {
         reader.consumer,
         log->NewConsumer(
             {.topics = {topology.topics[static_cast<std::size_t>(spec.global_topic)].name},
+             .auto_offset_reset = AutoOffsetReset::kEarliest,
              .max_poll_records = kRestoreBatchRecords,
              .isolation_level = IsolationLevel::kReadCommitted}));
   }

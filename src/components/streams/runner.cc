@@ -44,6 +44,7 @@ Runner::~Runner() = default;
 absl::Status Runner::Start() {
   EVENTLOG_ASSIGN_OR_RETURN(wakeup_consumer_,
                             log_.NewConsumer({.group = options_.application_id,
+                                              .auto_offset_reset = AutoOffsetReset::kEarliest,
                                               .max_poll_records = 1,
                                               .isolation_level = IsolationLevel::kReadCommitted}));
   {
@@ -90,10 +91,22 @@ absl::Status Runner::Prepare() {
   }
   if (manager_ == nullptr) EVENTLOG_RETURN_IF_ERROR(Open());
   if (manager_->has_begun()) return absl::OkStatus();
+  if (!follows) EVENTLOG_RETURN_IF_ERROR(HoldInputs());
   EVENTLOG_RETURN_IF_ERROR(follows ? manager_->Restore()
                                    : manager_->Begin(wakeup_consumer_.GroupMetadata()));
   for (std::size_t i = 0; i < views_.size(); ++i) views_[i]->Replace(manager_->PartsOfStore(i));
   return writable;
+}
+
+absl::Status Runner::HoldInputs() {
+  HoldOptions hold = {.group = options_.application_id};
+  {
+    MutexLock lock(&mutex_);
+    for (const auto& names : topics_)
+      hold.topics.insert(hold.topics.end(), names.begin(), names.end());
+  }
+  const absl::Status held = log_.HoldRecords(hold);
+  return absl::IsUnimplemented(held) ? absl::OkStatus() : held;  // on a Kafka cluster
 }
 
 absl::Status Runner::Rejoin() {

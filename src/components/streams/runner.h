@@ -56,6 +56,7 @@ class Runner {
   // only updates the state stores from their changelogs and returns kNotLeader.
   absl::Status Prepare() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_) EVENTLOG_LOCKS(mutex_);
   // Discards the tasks after the application has lost its group, and tries to join it again.
+  absl::Status HoldInputs();
   absl::Status Rejoin() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
   absl::Status Open() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_) EVENTLOG_LOCKS(mutex_);
   absl::Status Await(absl::Duration wait) ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);

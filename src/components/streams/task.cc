@@ -92,6 +92,7 @@ absl::Status Task::Open() {
         changelog.consumer,
         program_.log->NewConsumer(
             {.assignment = {{program_.plan.changelogs[number].name, partition_}},
+             .auto_offset_reset = AutoOffsetReset::kEarliest,
              .max_poll_records = kRestoreBatchRecords,
              .isolation_level = IsolationLevel::kReadCommitted}));
   }

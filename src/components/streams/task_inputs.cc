@@ -31,6 +31,7 @@ absl::Status TaskInputs::Open(const Program& program, const Subtopology& part, i
       EVENTLOG_ASSIGN_OR_RETURN(
           source.consumer,
           program.log->NewConsumer({.assignment = {source.partition},
+                                    .auto_offset_reset = AutoOffsetReset::kEarliest,
                                     .max_poll_records = 4000,
                                     .isolation_level = IsolationLevel::kReadCommitted}));
     }

@@ -2,7 +2,6 @@
 
 #include "base/error.h"
 #include "engine/call.h"
-#include "engine/keys/key_search.h"
 #include "engine/topics/topic_state.h"
 #include "format/file_names.h"
 #include "io/durable_file.h"
@@ -43,17 +42,20 @@ absl::Status RemoveStrayFiles(FileSystem* file_system, const Partition& partitio
 Compactor::Compactor(const CompactorEnvironment& environment)
     : environment_(environment), task_(environment_.scheduler->Add([this] { DoStep(); })) {}
 
-// Compaction keeps a tombstone as long as another partition has a value for the same key. Without
-// the tombstone, key lookups would return that deleted value again.
-std::unique_ptr<Compaction> Compactor::NewCompaction(const std::shared_ptr<Partition>& partition,
-                                                     bool everything) const {
+void Compactor::Start(const std::shared_ptr<Partition>& partition, bool everything) {
+  running_ = nullptr;  // destroy it first: it may be compacting the same partition
   const PartitionName& name = partition->name();
-  return std::make_unique<Compaction>(
-      partition, environment_.storage->files(), environment_.time, everything,
-      [topic = environment_.topics->Find(name.topic, name.topic_id),
-       number = name.identity.partition](std::string_view key) {
-        return topic.ok() && KeySearch(**topic, key).MayHaveValueOutside(number);
-      });
+  readers_ = std::make_shared<TombstoneReaders>(
+      environment_.tombstones,
+      environment_.topics->Find(name.topic, name.topic_id).value_or(nullptr),
+      name.identity.partition);
+  running_ = std::make_unique<Compaction>(partition, environment_.storage->files(),
+                                          environment_.time, everything, readers_.get());
+}
+
+void Compactor::End() {
+  running_.reset();
+  readers_.reset();
 }
 
 void Compactor::RollOverdueSegments() {
@@ -68,16 +70,15 @@ void Compactor::RollOverdueSegments() {
   needs_checkpoint_ = (needs_checkpoint_ || has_rolled) && !environment_.checkpointer->Make().ok();
 }
 
-std::unique_ptr<Compaction> Compactor::Find() {
+void Compactor::StartIfDue() {
   const int64_t now_ms = environment_.time->NowMs();
   for (const auto& partition : environment_.topics->Partitions()) {
     const CompactionReport last = partition->compaction_report();
     if (!last.error.ok() && now_ms - last.ended_ms < kRetryAfterMs) continue;
     const absl::StatusOr<bool> due = IsCompactionDue(*partition, now_ms);
     if (!due.ok() || !*due) continue;
-    return NewCompaction(partition, /*everything=*/false);
+    return Start(partition, /*everything=*/false);
   }
-  return nullptr;
 }
 
 absl::Duration Compactor::DelayAfterStep() {
@@ -90,13 +91,17 @@ absl::Duration Compactor::DelayAfterStep() {
 
 // Runs one compaction step, and schedules the next.
 void Compactor::DoStep() {
-  if (environment_.health->poisoned()) return;
+  if (const std::shared_ptr<TombstoneReaders> readers = StepInBackground()) readers->TellReaders();
+}
+
+std::shared_ptr<TombstoneReaders> Compactor::StepInBackground() {
+  if (environment_.health->poisoned()) return nullptr;
   FairMutexLock lock(&mutex_);
-  if (is_called_) return;
-  if (running_ == nullptr) running_ = Find();
+  if (is_called_) return nullptr;
+  if (running_ == nullptr) StartIfDue();
   if (running_ == nullptr) {
     credit_bytes_ = -1;
-    return;
+    return nullptr;
   }
   // Errors are recorded in the partition's compaction report.
   const absl::StatusOr<bool> done = running_->Step(kStepBytes);
@@ -105,14 +110,15 @@ void Compactor::DoStep() {
     const bool has_deadline = partition.config().max_compaction_lag_ms != kUnlimited;
     if (has_deadline && partition.compaction_report().records_removed > 0)
       environment_.eraser->Schedule();
-    running_.reset();
+    End();
   }
   environment_.scheduler->Schedule(task_, DelayAfterStep());
+  return readers_;
 }
 
 void Compactor::Stop() {
   FairMutexLock lock(&mutex_);
-  running_.reset();
+  End();
 }
 
 void Compactor::RunBetweenSteps(absl::FunctionRef<void()> work) {
@@ -126,20 +132,22 @@ absl::StatusOr<CompactionReport> Compactor::Compact(const std::shared_ptr<Partit
   // Compaction may rewrite only segments that precede the segment named in the checkpoint, so make
   // a new checkpoint after the roll.
   EVENTLOG_RETURN_IF_ERROR(environment_.checkpointer->Make());
+  std::shared_ptr<TombstoneReaders> readers;
   {
     FairMutexLock lock(&mutex_);
-    running_ = nullptr;  // destroy it first: it may be compacting the same partition
-    running_ = NewCompaction(partition, /*everything=*/true);
+    Start(partition, /*everything=*/true);
+    readers = readers_;
     is_called_ = true;
   }
   absl::StatusOr<bool> done = false;
   while (done.ok() && !*done) {
+    readers->TellReaders();
     FairMutexLock lock(&mutex_);
     const bool stopped =
         running_ == nullptr || environment_.health->poisoned() || !environment_.gate->is_open();
     done = stopped ? true : running_->Step(kStepBytes);
     if (done.ok() && !*done) continue;
-    running_.reset();
+    End();
     is_called_ = false;
   }
   EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
@@ -149,7 +157,7 @@ absl::StatusOr<CompactionReport> Compactor::Compact(const std::shared_ptr<Partit
   // This also removes leftover files of segments that compaction has replaced.
   EVENTLOG_RETURN_IF_ERROR(partition->RemoveBelowLogStart());
   FairMutexLock lock(&mutex_);
-  running_.reset();  // the background thread may have begun another draft
+  End();  // the background thread may have begun another draft
   EVENTLOG_RETURN_IF_ERROR(
       RemoveStrayFiles(environment_.storage->files()->file_system(), *partition));
   return partition->compaction_report();

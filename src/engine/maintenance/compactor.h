@@ -15,6 +15,7 @@
 #include "engine/maintenance/checkpointer.h"
 #include "engine/maintenance/eraser.h"
 #include "engine/maintenance/scheduler.h"
+#include "engine/maintenance/tombstone_readers.h"
 #include "engine/storage/log_storage.h"
 #include "engine/topics/open_topics.h"
 #include "partition/compaction.h"
@@ -32,6 +33,7 @@ struct CompactorEnvironment {
   Checkpointer* checkpointer = nullptr;
   Eraser* eraser = nullptr;
   PartitionEvents* partition_events = nullptr;
+  TombstoneEnvironment tombstones = {};
 };
 
 // Thread-safe. Lock order: call_mutex_, the Checkpointer's lock, mutex_.
@@ -60,18 +62,22 @@ class Compactor {
   void RunBetweenSteps(absl::FunctionRef<void()> work) EVENTLOG_LOCKS(mutex_);
 
  private:
-  std::unique_ptr<Compaction> Find() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  std::unique_ptr<Compaction> NewCompaction(const std::shared_ptr<Partition>& partition,
-                                            bool everything) const;
+  void Start(const std::shared_ptr<Partition>& partition, bool everything)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void End() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void StartIfDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Returns the readers of the compaction that has made the step, or null.
+  std::shared_ptr<TombstoneReaders> StepInBackground() EVENTLOG_LOCKS(mutex_);
   void DoStep() EVENTLOG_LOCKS(mutex_);
   absl::Duration DelayAfterStep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const CompactorEnvironment environment_;
   const Scheduler::TaskId task_;
-  bool needs_checkpoint_ = false;                                // used by RollOverdueSegments only
-  Mutex call_mutex_;                                             // one Compact at a time
-  FairMutex mutex_;                                              // one step at a time
-  std::unique_ptr<Compaction> running_ ABSL_GUARDED_BY(mutex_);  // null if idle
+  bool needs_checkpoint_ = false;  // used by RollOverdueSegments only
+  Mutex call_mutex_;               // one Compact at a time
+  FairMutex mutex_;                // one step at a time
+  std::shared_ptr<TombstoneReaders> readers_ ABSL_GUARDED_BY(mutex_);  // the guard of running_
+  std::unique_ptr<Compaction> running_ ABSL_GUARDED_BY(mutex_);        // null if idle
   bool is_called_ ABSL_GUARDED_BY(mutex_) = false;  // running_ was started by Compact()
   // The bytes that the background thread may compact without a delay. Negative while it is idle.
   int64_t credit_bytes_ ABSL_GUARDED_BY(mutex_) = -1;

@@ -1,7 +1,8 @@
 #include "engine/maintenance/retention_manager.h"
 
 #include <algorithm>
-#include <optional>
+#include <functional>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "engine/topics/topic_state.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
+#include "fmt/ranges.h"
 #include "format/change.h"
 
 namespace eventlog::inline v1::internal {
@@ -31,29 +33,42 @@ int64_t StartOfLast(const Partition& partition, int64_t max_bytes) {
   return segments.empty() ? 0 : segments[first]->base_offset();
 }
 
-absl::StatusOr<LogStart> RetainedLogStart(std::shared_ptr<Partition> partition, int64_t now_ms) {
+// Returns the log start offset that the limits allow if no group holds the records.
+absl::StatusOr<int64_t> ExpiredBelow(Partition* partition, const RetentionLimits& limits,
+                                     int64_t now_ms) {
   const RetentionView view = partition->retention_view();
   std::vector<RetainedPartition::Segment> segments;
   for (const auto& segment : view.segments) {
     segments.push_back({segment->base_offset(), segment->end_position()});
   }
-  EVENTLOG_ASSIGN_OR_RETURN(
-      const int64_t offset,
-      RetainedFrom(LimitsOf(*partition), now_ms,
-                   {segments, view.log_start, view.high_watermark, view.newest_append_ms},
-                   [&](std::size_t i) -> absl::StatusOr<int64_t> {
-                     auto created_ms = view.segments[i]->CreatedMs();
-                     partition->RecordCorruption(created_ms.status());
-                     // If the segment header is corrupt, return 0 for an unknown creation time.
-                     // Retention then uses the creation time of a later segment. `eventlog verify`
-                     // reports the corruption.
-                     if (IsDamage(created_ms.status())) return 0;
-                     return created_ms;
-                   }));
-  return LogStart{std::move(partition), offset};
+  return RetainedFrom(limits, now_ms,
+                      {segments, view.log_start, view.high_watermark, view.newest_append_ms},
+                      [&](std::size_t i) -> absl::StatusOr<int64_t> {
+                        auto created_ms = view.segments[i]->CreatedMs();
+                        partition->RecordCorruption(created_ms.status());
+                        // If the segment header is corrupt, return 0 for an unknown creation time.
+                        // Retention then uses the creation time of a later segment. `eventlog
+                        // verify` reports the corruption.
+                        if (IsDamage(created_ms.status())) return 0;
+                        return created_ms;
+                      });
 }
 
 }  // namespace
+
+// What one run of retention does in a partition.
+struct RetentionManager::Deletion {
+  // The unfinished records of a queue or of a holder that are deleted.
+  struct Loss {
+    std::string group;
+    int64_t count = 0;
+    std::shared_ptr<ShareQueue> queue = {};  // null for a consumer group
+  };
+  LogStart log_start;
+  std::vector<Loss> losses = {};
+  std::vector<std::string> delaying = {};  // the groups for which expired records are kept
+  bool erases = false;                     // the topic has an erasure deadline
+};
 
 RetentionManager::RetentionManager(const RetentionEnvironment& environment)
     : environment_(environment), task_(environment_.scheduler->Add([this] { Retain(); })) {}
@@ -101,60 +116,114 @@ void RetentionManager::ScheduleWithin(absl::Duration delay) {
       task_, std::min(delay, environment_.options->tuning.retention_check_interval));
 }
 
-// Lowers the new log start offset so that retention keeps the records that the groups in
-// retain_for_groups have not committed yet. Keeps at most retain_for_groups_bytes for them. Returns
-// the name of a group that loses unread records because of that limit, or an empty string.
-std::string RetentionManager::WaitForGroups(LogStart* log_start) const {
-  const Partition& partition = *log_start->partition;
-  const auto topic = environment_.topics->Find(partition.name().topic);
-  if (!topic.ok()) return {};
-  const TopicConfig config = (*topic)->config();
-  const PartitionName& name = partition.name();
-  const int32_t number = name.identity.partition;
-  std::string slowest;
-  int64_t unread = log_start->offset;
-  for (const std::string& group : config.retain_for_groups) {
-    std::optional<int64_t> done = environment_.shares->StartOf({group, name.topic_id, number});
-    if (!done.has_value()) {
-      const auto committed =
-          environment_.offsets->Committed(OffsetCommitKey{group, name.topic, number});
-      if (committed.has_value()) done = committed->offset;
+std::vector<HeldRecords> RetentionManager::CountHeld() const {
+  const Holds holds(environment_.offsets, environment_.shares);
+  std::vector<HeldRecords> held;
+  for (const auto& [name, topic] : environment_.topics->all()) {
+    const TopicConfig config = topic->config();
+    std::vector<Watermarks> partitions;
+    for (const auto& partition : topic->partitions()) {
+      partitions.push_back({.log_start_offset = partition->log_start_offset(),
+                            .high_watermark = partition->high_watermark()});
     }
-    const int64_t next = done.value_or(partition.log_start_offset());
-    if (next >= unread) continue;
-    unread = next;
-    slowest = group;
+    for (HeldRecords& each : holds.Count({name, topic->id(), &config}, partitions)) {
+      held.push_back(std::move(each));
+    }
   }
-  if (slowest.empty()) return {};
-  const bool is_bounded = config.retain_for_groups_bytes != kUnlimited;
-  const int64_t held =
-      is_bounded ? std::max(unread, StartOfLast(partition, config.retain_for_groups_bytes))
-                 : unread;
-  log_start->offset = std::min(log_start->offset, held);
-  return log_start->offset > unread ? slowest : std::string();
+  return held;
 }
 
-std::vector<RetentionManager::ExpiredJobs> RetentionManager::FindExpiredJobs(
-    const LogStart& log_start) const {
-  const Partition& partition = *log_start.partition;
-  const PartitionName& name = partition.name();
-  std::vector<ExpiredJobs> expired;
-  for (const auto& queue : environment_.shares->QueuesOf(name.topic_id, name.identity.partition)) {
-    const int64_t count = environment_.shares->CountUnfinished(
-        queue->key, partition.log_start_offset(), log_start.offset);
-    if (count > 0) expired.push_back({queue, count, log_start.offset});
+std::string RetentionManager::DescribeHolders() const {
+  constexpr std::size_t kMostNamed = 3;
+  std::multimap<int64_t, std::string, std::greater<>> by_count;
+  for (const HeldRecords& held : CountHeld()) {
+    if (held.count == 0) continue;
+    by_count.emplace(held.count, fmt::format("group {} holds {} unfinished records of topic {}",
+                                             held.group, held.count, held.topic));
   }
-  return expired;
+  std::vector<std::string> phrases;
+  for (auto& [count, phrase] : by_count) {
+    if (phrases.size() < kMostNamed) phrases.push_back(std::move(phrase));
+  }
+  return fmt::format("{}", fmt::join(phrases, ", "));
 }
 
-void RetentionManager::Report(const PartitionName& name, const ExpiredJobs& jobs) const {
-  environment_.notifier->events()->Push(
-      {.kind = LogEvent::Kind::kUnreadDeleted,
-       .topic = name.topic,
-       .partition = name.identity.partition,
-       .message = fmt::format("retention has deleted unfinished jobs of group {}: {} below offset "
-                              "{}; to keep such jobs, add the group to retain.for.groups",
-                              jobs.queue->key.group, jobs.count, jobs.below)});
+// Every holder delays retention by time, and the groups in retain.for.groups also retention by
+// size. None delays it beyond retain.for.groups.bytes.
+absl::StatusOr<RetentionManager::Deletion> RetentionManager::Plan(
+    std::shared_ptr<Partition> partition, const Holds& holds, const HeldTopic& topic,
+    absl::Span<const Holder> holders) const {
+  const TopicConfig& config = *topic.config;
+  const int64_t now_ms = environment_.time->NowMs();
+  EVENTLOG_ASSIGN_OR_RETURN(
+      int64_t by_time,
+      ExpiredBelow(partition.get(), {.retention_ms = config.retention_ms}, now_ms));
+  EVENTLOG_ASSIGN_OR_RETURN(
+      int64_t by_size,
+      ExpiredBelow(partition.get(), {.retention_bytes = config.retention_bytes}, now_ms));
+  const int64_t expired_by_time = by_time;
+  const int64_t expired = std::max(by_time, by_size);
+  const int64_t start = partition->log_start_offset();
+  const int32_t number = partition->name().identity.partition;
+  const int64_t bound = config.retain_for_groups_bytes == kUnlimited
+                            ? 0
+                            : StartOfLast(*partition, config.retain_for_groups_bytes);
+  std::vector<int64_t> nexts;
+  for (const Holder& holder : holders) {
+    nexts.push_back(std::max(holds.NextOf(holder.group, topic, number), start));
+    by_time = std::min(by_time, std::max(nexts.back(), bound));
+    if (holder.is_named) by_size = std::min(by_size, std::max(nexts.back(), bound));
+  }
+  const int64_t below = std::max(by_time, by_size);
+  Deletion deletion = {.log_start = {std::move(partition), below},
+                       .erases = config.max_compaction_lag_ms != kUnlimited};
+  for (std::size_t i = 0; i < holders.size(); ++i) {
+    const std::string& group = holders[i].group;
+    if (std::max(nexts[i], below) < (holders[i].is_named ? expired : expired_by_time)) {
+      deletion.delaying.push_back(group);
+    }
+    if (nexts[i] < below && environment_.shares->Find({group, topic.id, number}) == nullptr) {
+      deletion.losses.push_back({group, below - nexts[i]});
+    }
+  }
+  if (below <= start) return deletion;
+  for (const auto& queue : environment_.shares->QueuesOf(topic.id, number)) {
+    const int64_t count = environment_.shares->CountUnfinished(queue->key, start, below);
+    if (count > 0) deletion.losses.push_back({queue->key.group, count, queue});
+  }
+  return deletion;
+}
+
+void RetentionManager::ReportLosses(const Deletion& deletion) const {
+  const PartitionName& name = deletion.log_start.partition->name();
+  for (const Deletion::Loss& loss : deletion.losses) {
+    if (loss.queue != nullptr) loss.queue->expired.fetch_add(loss.count);
+    environment_.notifier->events()->Push(
+        {.kind = LogEvent::Kind::kUnreadDeleted,
+         .topic = name.topic,
+         .partition = name.identity.partition,
+         .message =
+             fmt::format("retention has deleted unfinished {} of group {}: {} below offset {}",
+                         loss.queue != nullptr ? "jobs" : "records", loss.group, loss.count,
+                         deletion.log_start.offset)});
+  }
+}
+
+void RetentionManager::ReportDelays(absl::Span<const Deletion> deletions) {
+  const auto reported = std::exchange(delaying_, {});
+  for (const Deletion& deletion : deletions) {
+    const std::string& topic = deletion.log_start.partition->name().topic;
+    for (const std::string& group : deletion.delaying) {
+      const auto [delay, is_first] = delaying_.emplace(group, topic);
+      if (!is_first || reported.contains(*delay)) continue;
+      environment_.notifier->events()->Push(
+          {.kind = LogEvent::Kind::kRetentionHeld,
+           .topic = topic,
+           .message = fmt::format("retention keeps expired records of topic {}, because group {} "
+                                  "has not finished them; if it is unused, delete the group",
+                                  topic, group)});
+    }
+  }
 }
 
 void RetentionManager::Retain() {
@@ -163,42 +232,34 @@ void RetentionManager::Retain() {
   environment_.compactor->RollOverdueSegments();
   environment_.compactor->Schedule();  // each replica compacts independently
   if (!environment_.role->CheckWritable().ok()) return;
-  std::vector<LogStart> log_starts;
-  std::vector<std::string> losers;  // for each of log_starts, the result of WaitForGroups
-  std::vector<std::vector<ExpiredJobs>> expired;  // for each of log_starts
-  for (const auto& partition : environment_.topics->Partitions()) {
-    if (!LimitsOf(*partition).any()) continue;
-    // Remove segments that an earlier run could not remove.
-    static_cast<void>(partition->RemoveBelowLogStart());
-    auto log_start = RetainedLogStart(partition, environment_.time->NowMs());
-    if (!log_start.ok()) continue;
-    std::string loser = WaitForGroups(&*log_start);
-    if (log_start->offset <= partition->log_start_offset()) continue;
-    expired.push_back(FindExpiredJobs(*log_start));
-    log_starts.push_back(*std::move(log_start));
-    losers.push_back(std::move(loser));
+  const Holds holds(environment_.offsets, environment_.shares);
+  std::vector<Deletion> deletions;
+  for (const auto& [name, topic] : environment_.topics->all()) {
+    const TopicConfig config = topic->config();
+    if (!RetentionLimits{config.retention_ms, config.retention_bytes}.any()) continue;
+    const HeldTopic held = {name, topic->id(), &config};
+    const std::vector<Holder> holders = holds.Of(held);
+    for (const auto& partition : topic->partitions()) {
+      // Remove segments that an earlier run could not remove.
+      static_cast<void>(partition->RemoveBelowLogStart());
+      auto deletion = Plan(partition, holds, held, holders);
+      if (deletion.ok()) deletions.push_back(*std::move(deletion));
+    }
   }
+  ReportDelays(deletions);
+  std::erase_if(deletions, [](const Deletion& deletion) {
+    return deletion.log_start.offset <= deletion.log_start.partition->log_start_offset();
+  });
+  std::vector<LogStart> log_starts;
+  log_starts.reserve(deletions.size());
+  for (const Deletion& deletion : deletions) log_starts.push_back(deletion.log_start);
   // Ignore errors: either the log is now poisoned, or the next run retries.
   if (log_starts.empty() || !AdvanceLogStarts(log_starts).ok()) return;
-  for (std::size_t i = 0; i < losers.size(); ++i) {
-    const PartitionName& name = log_starts[i].partition->name();
+  for (const Deletion& deletion : deletions) {
     // A topic with max.compaction.lag.ms promises that old values are erased within a deadline.
     // That also applies when retention deletes them before compaction does, so schedule an erasure.
-    const auto topic = environment_.topics->Find(name.topic);
-    if (topic.ok() && (*topic)->config().max_compaction_lag_ms != kUnlimited)
-      environment_.eraser->Schedule();
-    for (const ExpiredJobs& jobs : expired[i]) {
-      jobs.queue->expired.fetch_add(jobs.count);
-      if (jobs.queue->key.group != losers[i]) Report(name, jobs);  // a loser is reported below
-    }
-    if (losers[i].empty()) continue;
-    environment_.notifier->events()->Push(
-        {.kind = LogEvent::Kind::kUnreadDeleted,
-         .topic = name.topic,
-         .partition = name.identity.partition,
-         .message = fmt::format("deleted records below offset {} that group {} has not "
-                                "committed, because retain.for.groups.bytes was reached",
-                                log_starts[i].offset, losers[i])});
+    if (deletion.erases) environment_.eraser->Schedule();
+    ReportLosses(deletion);
   }
 }
 

@@ -4,7 +4,9 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -19,6 +21,7 @@
 #include "engine/replicas/replicator.h"
 #include "engine/role.h"
 #include "engine/topics/open_topics.h"
+#include "group/holds.h"
 #include "group/offset_store.h"
 #include "group/share_groups.h"
 
@@ -61,23 +64,27 @@ class RetentionManager {
   // Runs the task on this thread, even if it is not due.
   void RunNow() { environment_.scheduler->RunNow(task_); }
 
+  // Return the groups for which cleanup waits, as numbers or as a phrase for an error message. The
+  // phrase names those that hold the most, and is empty if no record is held. The caller must hold
+  // no lock.
+  std::vector<HeldRecords> CountHeld() const;
+  std::string DescribeHolders() const;
+
  private:
-  // The unfinished jobs of one group that a new log start offset deletes.
-  struct ExpiredJobs {
-    std::shared_ptr<ShareQueue> queue;
-    int64_t count = 0;
-    int64_t below = 0;
-  };
+  struct Deletion;
 
   absl::Status AdvanceLogStarts(absl::Span<const LogStart> log_starts);
-  std::string WaitForGroups(LogStart* log_start) const;
-  std::vector<ExpiredJobs> FindExpiredJobs(const LogStart& log_start) const;
-  void Report(const PartitionName& name, const ExpiredJobs& jobs) const;
+  absl::StatusOr<Deletion> Plan(std::shared_ptr<Partition> partition, const Holds& holds,
+                                const HeldTopic& topic, absl::Span<const Holder> holders) const;
+  void ReportLosses(const Deletion& deletion) const;
+  void ReportDelays(absl::Span<const Deletion> deletions);
   void Retain();
 
   const RetentionEnvironment environment_;
   const Scheduler::TaskId task_;
   std::atomic<bool> is_needed_{false};
+  // The groups and topics for which the last run kept expired records. Used by the task only.
+  std::set<std::pair<std::string, std::string>> delaying_;
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -12,6 +12,7 @@
 #include "engine/topics/topic_manager.h"
 #include "engine/topics/topic_state.h"
 #include "fmt/format.h"
+#include "group/holds.h"
 #include "partition/append_wait.h"
 
 namespace eventlog::inline v1::internal {
@@ -117,6 +118,34 @@ absl::Status GroupOffsets::Delete(absl::Span<const OffsetCommits> commits, Recei
   return Set(std::move(keys), std::nullopt, receipt);
 }
 
+absl::Status GroupOffsets::ChangeNotes(std::string_view group,
+                                       absl::Span<const TopicPartitionOffset> changes) {
+  EVENTLOG_RETURN_IF_ERROR(CheckGroupName(group));
+  OffsetRecords records;
+  for (const TopicPartitionOffset& change : changes) {
+    if (!IsNote(change.topic) || change.partition < 0 || change.offset < kDeletesNote) {
+      return MakeError(ErrorReason::kInvalidOption, "invalid note for group " + std::string(group));
+    }
+    std::optional<OffsetCommitValue> value;
+    if (change.offset != kDeletesNote) {
+      value = {change.offset, -1, environment_.time->Now().wall_ms, change.metadata};
+    }
+    records.Add({std::string(group), change.topic, change.partition}, std::move(value));
+  }
+  EVENTLOG_RETURN_IF_ERROR(records.CheckSize(0, *environment_.options));
+  return Write(std::move(records), /*sync=*/true);
+}
+
+absl::Status GroupOffsets::DeleteNotesAbout(std::string_view topic) {
+  const std::string holds = fmt::format("{}{}", kHoldsNote, topic);
+  const std::string missed = fmt::format("{}{}", kMissedNote, topic);
+  std::vector<OffsetCommitKey> keys;
+  for (CommittedOffset& note : offsets_.Notes()) {
+    if (note.key.topic == holds || note.key.topic == missed) keys.push_back(std::move(note.key));
+  }
+  return Set(std::move(keys), std::nullopt);
+}
+
 absl::Status GroupOffsets::Alter(std::string_view group,
                                  absl::Span<const TopicPartitionOffset> offsets, Receipt* receipt) {
   AwaitGuests();
@@ -129,12 +158,23 @@ absl::Status GroupOffsets::Alter(std::string_view group,
   if (!shares()->CheckHasOffsets(group).ok()) return environment_.queues->Reset(group, offsets);
   const ShortMembership membership(&offsets_, group);
   EVENTLOG_RETURN_IF_ERROR(membership.status());
-  return Commit({std::string(group), {offsets.begin(), offsets.end()}}, receipt);
+  EVENTLOG_RETURN_IF_ERROR(Commit({std::string(group), {offsets.begin(), offsets.end()}}, receipt));
+  // Tombstones that the group missed at its former position are no longer a loss.
+  std::vector<OffsetCommitKey> outdated;
+  for (const TopicPartitionOffset& offset : offsets) {
+    OffsetCommitKey note = {std::string(group), std::string(kMissedNote) + offset.topic,
+                            offset.partition};
+    if (offsets_.Committed(note).has_value()) outdated.push_back(std::move(note));
+  }
+  return Set(std::move(outdated), std::nullopt);
 }
 
 absl::Status GroupOffsets::DeleteAllOf(absl::Span<const std::string> groups, Receipt* receipt) {
   std::vector<OffsetCommits> committed;
-  for (const std::string& group : groups) committed.push_back({group, offsets_.Committed(group)});
+  for (const std::string& group : groups) {
+    committed.push_back({group, offsets_.Committed(group)});
+    committed.push_back({group, offsets_.NotesOf(group)});
+  }
   return Delete(committed, receipt);
 }
 
@@ -152,10 +192,13 @@ absl::Status GroupOffsets::Delete(std::string_view group,
 
 absl::Status GroupOffsets::DeleteGroup(std::string_view group, Receipt* receipt) {
   AwaitGuests();
-  if (!shares()->CheckHasOffsets(group).ok()) return environment_.queues->Delete(group);
+  const bool is_share_group = !shares()->CheckHasOffsets(group).ok();
+  if (is_share_group) EVENTLOG_RETURN_IF_ERROR(environment_.queues->Delete(group));
   const ShortMembership membership(&offsets_, group);
+  // A worker that has joined since the deletion needs the group's holds.
+  if (is_share_group && !membership.status().ok()) return absl::OkStatus();
   EVENTLOG_RETURN_IF_ERROR(membership.status());
-  if (offsets_.Committed(group).empty()) {
+  if (!is_share_group && offsets_.Committed(group).empty() && offsets_.NotesOf(group).empty()) {
     return MakeError(ErrorReason::kUnknownGroup,
                      fmt::format("group \"{}\" has no committed offsets", group));
   }
@@ -312,6 +355,9 @@ void GroupOffsets::ScheduleExpiry() {
 }
 
 bool GroupOffsets::RetentionWaitsFor(const std::string& group) const {
+  for (const TopicPartitionOffset& note : offsets_.NotesOf(group)) {
+    if (note.topic.starts_with(kHoldsNote)) return true;
+  }
   const OpenTopics::Topics topics = environment_.topics->all();
   return std::any_of(topics.begin(), topics.end(), [&group](const auto& topic) {
     const std::vector<std::string> groups = topic.second->config().retain_for_groups;
@@ -330,8 +376,7 @@ bool GroupOffsets::HasCursor(const std::string& group) const {
 }
 
 // Deletes the committed offsets of groups that were idle for `offsets_retention`. Skips groups that
-// are listed in a topic's retain_for_groups, and groups that store a position in an external
-// system.
+// hold records, and groups that store a position in an external system.
 void GroupOffsets::Expire() {
   ScheduleExpiry();
   // Expire nothing right after an owner failover: the groups of guests appear idle until the guests

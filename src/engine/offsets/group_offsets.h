@@ -68,6 +68,8 @@ class GroupOffsets final : public CheckpointedTopic {
   absl::Status Alter(std::string_view group, absl::Span<const TopicPartitionOffset> offsets,
                      Receipt* receipt = nullptr);
   absl::Status DeleteGroup(std::string_view group, Receipt* receipt = nullptr);
+  // Stores or deletes notes (see offset_commit.h and kDeletesNote) atomically, with an fsync.
+  absl::Status ChangeNotes(std::string_view group, absl::Span<const TopicPartitionOffset> changes);
   // Deletes a group's committed offsets in these partitions. The group must have no members.
   absl::Status Delete(std::string_view group, absl::Span<const TopicPartition> partitions);
   // Waits for the commits in progress, and applies them. A guest can read a commit from the files
@@ -96,6 +98,8 @@ class GroupOffsets final : public CheckpointedTopic {
   absl::Status CommitInitialOffsets(std::vector<OffsetCommitKey> keys);
   std::vector<OffsetCommits> In(std::string_view topic) const;
   absl::Status Delete(absl::Span<const OffsetCommits> commits, Receipt* receipt = nullptr);
+  // Deletes the notes that name a deleted topic.
+  absl::Status DeleteNotesAbout(std::string_view topic);
 
   // Schedules the task that deletes the offsets of groups that were idle for `offsets_retention`.
   void ScheduleExpiry();

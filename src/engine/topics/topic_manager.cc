@@ -284,6 +284,7 @@ absl::Status TopicManager::DeleteTopic(std::string_view name, int32_t id) {
   if (!topic->CheckNotDeleted().ok()) {
     removed.Update(environment_.groups->Delete(
         environment_.groups->In(name)));  // offsets committed concurrently
+    removed.Update(environment_.groups->DeleteNotesAbout(name));
     removed.Update(environment_.eraser->EraseTopic(*topic));
     return removed;
   }

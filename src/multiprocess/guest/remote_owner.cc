@@ -391,6 +391,12 @@ absl::Status RemoteOwner::DeleteGroup(std::string_view group) {
   return Change(multiprocess::DeleteGroup{std::string(group)}).status();
 }
 
+absl::Status RemoteOwner::ChangeNotes(std::string_view group,
+                                      absl::Span<const TopicPartitionOffset> changes) {
+  return Change(multiprocess::ChangeNotes{std::string(group), {changes.begin(), changes.end()}})
+      .status();
+}
+
 absl::StatusOr<GroupDescription> RemoteOwner::DescribeGroup(std::string_view group) {
   const absl::StatusOr<Reply> reply = Change(multiprocess::DescribeGroup{std::string(group)});
   if (!reply.ok()) return reply.status();

@@ -49,6 +49,8 @@ class RemoteOwner final : public OwnerClient {
   absl::Status AlterOffsets(std::string_view group,
                             absl::Span<const TopicPartitionOffset> offsets) override;
   absl::Status DeleteGroup(std::string_view group) override;
+  absl::Status ChangeNotes(std::string_view group,
+                           absl::Span<const TopicPartitionOffset> changes) override;
   absl::StatusOr<GroupDescription> DescribeGroup(std::string_view group) override;
   absl::StatusOr<std::unique_ptr<ConsumerRegistration>> Join(
       const ConsumerOptions& options, absl::Span<const std::shared_ptr<TopicState>> named,

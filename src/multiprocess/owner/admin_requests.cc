@@ -72,6 +72,9 @@ class AdminRequestVisitor {
   absl::Status operator()(const DeleteGroup& request) {
     return engine_->groups()->DeleteGroup(request.group, receipt_);
   }
+  absl::Status operator()(const ChangeNotes& request) {
+    return engine_->groups()->ChangeNotes(request.group, request.changes);
+  }
   absl::Status operator()(const DescribeGroup& request) {
     // A failed log can still describe the commits that it has applied.
     static_cast<void>(engine_->groups()->AwaitCommits());

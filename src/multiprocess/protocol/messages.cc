@@ -93,6 +93,7 @@ auto FieldsOf(Wire, DeleteRecords& m) { return std::tie(m.topic, m.partition, m.
 auto FieldsOf(Wire, CompactTopic& m) { return std::tie(m.topic); }
 auto FieldsOf(Wire, AlterOffsets& m) { return std::tie(m.group, m.offsets); }
 auto FieldsOf(Wire, DeleteGroup& m) { return std::tie(m.group); }
+auto FieldsOf(Wire, ChangeNotes& m) { return std::tie(m.group, m.changes); }
 auto FieldsOf(Wire, DescribeGroup& m) { return std::tie(m.group); }
 auto FieldsOf(Wire, RunMaintenance& m) { return std::tie(m.budget); }
 auto FieldsOf(Wire, ReopenLog&) { return std::tie(); }

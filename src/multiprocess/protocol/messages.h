@@ -218,6 +218,10 @@ struct AlterOffsets {
 struct DeleteGroup {
   std::string group = {};
 };
+struct ChangeNotes {
+  std::string group = {};
+  std::vector<TopicPartitionOffset> changes = {};
+};
 struct DescribeGroup {
   std::string group = {};
 };
@@ -261,10 +265,11 @@ struct EraseRecords {
   TopicRef topic = {};
   std::vector<int64_t> offsets = {};
 };
-using Request = std::variant<AppendRecords, WriteElements, CountStored, OpenTopic, AlterTopic,
-                             DeleteTopic, DeleteRecords, CompactTopic, AlterOffsets, DeleteGroup,
-                             DescribeGroup, RunMaintenance, ReopenLog, TakeJobs, ReleaseJob,
-                             RejectJob, GiveBackJob, ListJobs, CancelJobs, EraseRecords, ExemptJob>;
+using Request =
+    std::variant<AppendRecords, WriteElements, CountStored, OpenTopic, AlterTopic, DeleteTopic,
+                 DeleteRecords, CompactTopic, AlterOffsets, DeleteGroup, DescribeGroup,
+                 RunMaintenance, ReopenLog, TakeJobs, ReleaseJob, RejectJob, GiveBackJob, ListJobs,
+                 CancelJobs, EraseRecords, ExemptJob, ChangeNotes>;
 
 // The response to a Request. The offsets of appended records are in the connection's ReceiptPage.
 struct Response {

@@ -42,6 +42,7 @@ struct TraitsOfRequest {
   RequestTraits operator()(const CompactTopic&) const { return {Execution::kOwnThread}; }
   RequestTraits operator()(const AlterOffsets&) const { return {Execution::kOwnThread}; }
   RequestTraits operator()(const DeleteGroup&) const { return {Execution::kOwnThread}; }
+  RequestTraits operator()(const ChangeNotes&) const { return {Execution::kOwnThread}; }
   RequestTraits operator()(const DescribeGroup&) const { return {Execution::kOwnThread}; }
   RequestTraits operator()(const RunMaintenance&) const { return {Execution::kOwnThread}; }
   RequestTraits operator()(const ReopenLog&) const { return {Execution::kOwnThread}; }

@@ -52,6 +52,24 @@ TEST_CASE("stats prints a summary of topics and groups", "[cli]") {
   CHECK(lines[7] == "billing  orders           1    2");
 }
 
+TEST_CASE("stats names the groups for which cleanup waits", "[cli]") {
+  const TempDir directory;
+  const std::string log = MakeLog(directory);
+  {
+    Log opened = *Log::Open({.directory = log});
+    REQUIRE(opened.AlterTopic("orders", {.retention = absl::Hours(1)}).ok());
+    REQUIRE(opened.HoldRecords({.group = "billing", .topics = {"*"}}).ok());
+    REQUIRE(opened.NewShareConsumer({.group = "mailer", .topics = {"orders"}}).ok());
+  }
+  CHECK_THAT(RunTool({"stats", log}).out,
+             Catch::Contains("cleanup waits for  topic   unfinished\n"
+                             "billing            orders           2\n"
+                             "mailer             orders           3\n"));
+  REQUIRE(RunTool({"group", "delete", log, "mailer"}).exit_code == 0);
+  CHECK(nlohmann::json::parse(RunTool({"stats", log, "--json"}).out)["holds"].dump() ==
+        R"([{"group":"billing","records":2,"topic":"orders"}])");
+}
+
 TEST_CASE("stats --json reports the same values as the text output", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory);

@@ -348,6 +348,26 @@ TEST_CASE("records that expired before delivery to a sink are not skipped silent
   CHECK(world.target.Values() == Strings{"3"});
 }
 
+TEST_CASE("a stopped sink holds the records of every topic that it subscribes to") {
+  World world;
+  REQUIRE(world.Start({.topics = {"order*"}, .dead_letter_topic = "orders.dead"})
+              .CatchUp(absl::ZeroDuration())
+              .ok());
+  const Topic later = *world.log.OpenTopic("orders.later", {.retention = absl::Hours(1)});
+  const Topic dead = *world.log.OpenTopic("orders.dead", {.retention = absl::Hours(1)});
+  for (const Topic& topic : {later, dead}) REQUIRE(topic.Append({.value = "1"}).ok());
+  const auto pass_60_days = [&world] {
+    world.clock.Advance(absl::Hours(60 * 24));
+    REQUIRE(world.log.RunMaintenance().ok());
+  };
+  pass_60_days();
+  CHECK(dead.GetWatermarks(0)->log_start_offset == 1);
+  CHECK(world.Start({.topics = {"order*"}}).CatchUp(absl::ZeroDuration()) == absl::OkStatus());
+  CHECK(world.target.Values() == Strings{"1"});
+  pass_60_days();
+  CHECK(later.GetWatermarks(0)->log_start_offset == 1);
+}
+
 TEST_CASE("a sink detects that its topic was deleted and recreated") {
   World world;
   const bool keeps_offsets = GENERATE(true, false);

@@ -142,6 +142,23 @@ TEST_CASE("without a position or a reset policy, every Poll fails until Seek", "
   CHECK(Read(&consumer, 2) == Values{"a1", "a2"});
 }
 
+TEST_CASE("by default, a group is told once about deleted records", "[as-kafka]") {
+  const bool is_cluster = GENERATE(false, true);
+  const bool subscribes = GENERATE(false, true);
+  CAPTURE(is_cluster, subscribes);
+  TwoPartitions t(is_cluster);
+  t.Commit(t.a, 0);
+  t.Commit(t.b, 3);
+  REQUIRE(t.topic.DeleteRecords(0, 2).ok());
+  Consumer consumer = t.NewGroupConsumer(ConsumerOptions().auto_offset_reset, subscribes);
+  ConsumerRecords records;
+  const absl::Status lost = consumer.Poll(kTimeout, &records);
+  CHECK(ReasonOf(lost) == ErrorReason::kBelowLogStart);
+  CHECK_THAT(lost.ToString(), Catch::Contains("-0: the records at offsets 0 to 1"));
+  CHECK(t.log.CommittedOffsets(t.group).value().at(0).offset == 2);
+  CHECK(Read(&consumer, 1) == Values{"a2"});
+}
+
 TEST_CASE("without a reset policy, a member of a cluster's group can Seek before its first Poll",
           "[as-kafka]") {
   TwoPartitions t(/*is_cluster=*/true);

@@ -98,7 +98,8 @@ TEST_CASE("Poll repeats the offset reset if more records are deleted while it is
   REQUIRE(log->Close().ok());
   log = Log::Open(options);  // so that no segment data is cached
   topic = log->OpenTopic("t");
-  auto consumer = log->NewConsumer({.topics = {"t"}});
+  auto consumer =
+      log->NewConsumer({.topics = {"t"}, .auto_offset_reset = AutoOffsetReset::kEarliest});
   REQUIRE(topic->DeleteRecords(0, 10).ok());
   absl::Status deleted = absl::UnknownError("not asked");
   disk.Intercept([&](const FaultFileSystem::Call& call) {

@@ -305,8 +305,9 @@ TEST_CASE("resetting or deleting a work queue is replicated", "[engine]") {
   follower.log = Log();
   follower.Open();
   CHECK(follower.log.CommittedOffsets("g")->front().offset == 2);
+  const std::size_t applied = changes.all.size();
   REQUIRE(leader.log.DeleteGroup("g").ok());
-  REQUIRE(follower.engine->applier().Apply(changes.all.back()).ok());
+  REQUIRE(follower.engine->applier().Apply(changes.all.at(applied)).ok());
   CHECK(follower.log.ListGroups()->empty());
 }
 

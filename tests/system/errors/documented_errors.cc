@@ -83,7 +83,7 @@ class Reader {
   void NoteClass(const std::string& owner, const std::string& name, const std::string& comment) {
     static const std::set<std::string> writers = {"OpenTopic",   "CreateTopic", "AlterTopic",
                                                   "DeleteTopic", "Write",       "AlterOffsets",
-                                                  "DeleteGroup"};
+                                                  "DeleteGroup", "HoldRecords"};
     static const std::set<std::string> changers = {"OpenTopic", "CreateTopic", "AlterTopic",
                                                    "DeleteTopic"};
     static const std::set<std::string> in_partitions = {"Seek", "Position", "Pause", "Resume"};

@@ -43,6 +43,7 @@ MethodResults CallEverything(Handles* handles) {
           {"Log::DescribeGroup", log.DescribeGroup("g").status()},
           {"Log::AlterOffsets", log.AlterOffsets("h", offsets)},
           {"Log::DeleteGroup", log.DeleteGroup("h")},
+          {"Log::HoldRecords", log.HoldRecords({"h", {"t"}})},
           {"Log::RunMaintenance", log.RunMaintenance()},
           {"Log::CheckWritable", log.CheckWritable()},
           {"Log::Backup", log.Backup("")},

@@ -231,6 +231,7 @@ void ExpectOfGroups(ObservedErrors* errors) {
     errors->Expect("Log::AlterOffsets", Reason::kGroupActive, alter("g", {"t", 0, 0}));
     errors->Expect("Log::DeleteGroup", Reason::kGroupActive, log.DeleteGroup("g"));
     errors->Expect("Log::DeleteGroup", Reason::kUnknownGroup, log.DeleteGroup("none"));
+    errors->Expect("Log::HoldRecords", Reason::kInvalidOption, log.HoldRecords({"", {"t"}}));
     errors->Expect("Log::DescribeGroup", Reason::kUnknownGroup, log.DescribeGroup("none").status());
     errors->Expect("Log::AlterOffsets", Reason::kInvalidOption, alter("", {"t", 0, 0}));
     errors->Expect("Log::AlterOffsets", Reason::kUnknownTopic, alter("h", {"none", 0, 0}));

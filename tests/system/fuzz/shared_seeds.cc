@@ -34,6 +34,7 @@ void AddSharedSeeds(std::map<std::string, Corpus>* corpora) {
                             CompactTopic{topic},
                             AlterOffsets{"g", {offset}},
                             DeleteGroup{"g"},
+                            ChangeNotes{"g", {{"__:holds:t", 0, 0}}},
                             DescribeGroup{"g"},
                             RunMaintenance{absl::Seconds(1)},
                             ReleaseJob{job},

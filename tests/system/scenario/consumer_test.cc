@@ -78,7 +78,8 @@ TEST_CASE("a consumer does not return removed records from a batch that it has b
   const Topic topic = *log.OpenTopic(
       "t", {.cleanup_policy = compacts ? CleanupPolicy::kCompact : CleanupPolicy::kDelete});
   REQUIRE(topic.AppendAll(std::vector<ProducerRecord>(5, {.key = "k", .value = "v"})).ok());
-  Consumer consumer = *log.NewConsumer({.topics = {"t"}, .max_poll_records = 1});
+  Consumer consumer = *log.NewConsumer(
+      {.topics = {"t"}, .auto_offset_reset = AutoOffsetReset::kEarliest, .max_poll_records = 1});
   CHECK(PollNow(&consumer)[0] == Offsets{0});
   REQUIRE((compacts ? topic.Compact() : topic.DeleteRecords(0, 4)).ok());
   CHECK(PollToTheEnd(&consumer)[0] == Offsets{4});

@@ -372,8 +372,10 @@ TEST_CASE("more than a million delayed jobs do not block an immediate one", "[sc
   CHECK(job[0].value() == "soon");
 }
 
-TEST_CASE("retention reports each unfinished job that it deletes", "[scenario]") {
-  TopicOptions options = {.durability = Durability::kProcess, .retention = absl::Minutes(1)};
+TEST_CASE("retention reports each unfinished job that it deletes", "[scenario][not-tiny]") {
+  TopicOptions options = {.durability = Durability::kProcess,
+                          .retention_bytes = 1,
+                          .configs = {{"segment.ms", "3600000"}}};
   const bool keeps = GENERATE(true, false);
   if (keeps) options.retain_for_groups = {"w"};
   Jobs jobs(AnyWorld(), options);
@@ -384,7 +386,8 @@ TEST_CASE("retention reports each unfinished job that it deletes", "[scenario]")
   ConsumerRecords job;
   REQUIRE(jobs.Take(&job) == "done");
   REQUIRE(jobs.worker.Accept(job[0]).ok());
-  for (int i = 0; i < 2; ++i) {
+  for (int i = 0; i < 3; ++i) {
+    if (i == 1) jobs.Put("in the next segment");
     jobs.clock.Advance(absl::Hours(4));
     REQUIRE(jobs.log.RunMaintenance().ok());
   }

@@ -423,7 +423,7 @@ TEST_CASE("a queue fails when its topic is deleted and starts over on a recreate
   CHECK(Take(&queue, &job) == "0");
 }
 
-TEST_CASE("retain_for_groups keeps the unfinished jobs of a queue", "[scenario]") {
+TEST_CASE("retention keeps the unfinished jobs of a queue", "[scenario]") {
   Place place(AnyWorld());
   ManualClock clock;
   LogOptions options = place.options();
@@ -440,12 +440,11 @@ TEST_CASE("retain_for_groups keeps the unfinished jobs of a queue", "[scenario]"
   REQUIRE(queue.Release(job[0], absl::Hours(5)).ok());
   clock.Advance(absl::Hours(4));
   REQUIRE(log.RunMaintenance().ok());
-  const bool waited = !topic.retain_for_groups.empty();
-  CHECK(log.DescribeTopic("jobs")->partitions[0].watermarks.log_start_offset == (waited ? 1 : 3));
-  CHECK(Take(&queue, &job) == (waited ? "2" : ""));
-  if (waited) CHECK(queue.Accept(job[0]).ok());
-  CHECK(Take(&queue, &job, absl::Hours(5)) == (waited ? "1" : ""));
-  if (waited) CHECK(queue.Accept(job[0]).ok());
+  CHECK(log.DescribeTopic("jobs")->partitions[0].watermarks.log_start_offset == 1);
+  REQUIRE(Take(&queue, &job) == "2");
+  CHECK(queue.Accept(job[0]).ok());
+  REQUIRE(Take(&queue, &job, absl::Hours(5)) == "1");
+  CHECK(queue.Accept(job[0]).ok());
   CHECK(log.CommittedOffsets("workers")->at(0).offset == 3);
 }
 

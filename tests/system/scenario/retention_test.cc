@@ -316,7 +316,8 @@ TEST_CASE("a consumer whose next records were deleted follows auto_offset_reset"
   world.Append(4);
   auto none = world.log.NewConsumer(
       {.topics = {"t"}, .from = OffsetSpec::At(1), .auto_offset_reset = AutoOffsetReset::kNone});
-  auto earliest = world.log.NewConsumer({.topics = {"t"}, .max_poll_records = 2});
+  auto earliest = world.log.NewConsumer(
+      {.topics = {"t"}, .auto_offset_reset = AutoOffsetReset::kEarliest, .max_poll_records = 2});
   REQUIRE(none.ok());
   REQUIRE(earliest.ok());
   ConsumerRecords records;

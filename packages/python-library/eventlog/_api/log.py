@@ -38,7 +38,7 @@ from eventlog._jobs.registry import Registry
 from eventlog._jobs.write import Write
 from eventlog._topics.consumer import Consumer
 from eventlog._topics.log_state import LogState
-from eventlog._topics.retention import keep_jobs, warn_if_jobs_expire
+from eventlog._topics.retention import keep_jobs
 from eventlog._topics.session import Session, Sessions
 from eventlog._topics.topic import Topic, alter_topic, open_topic
 from eventlog._worker.attempt import ChildHook, Handling, Hook
@@ -192,7 +192,7 @@ class Log:
         if retention is not None:
             keep_jobs(self._state, topic, group, retention)
             Outcomes(jobs, group).keep(retention)
-        warn_if_jobs_expire(self._state, topic, group)
+        self._native.hold_records(group, [topic], True)
         registry = self._state.queues[topic, group] = Registry.of(self._state.identity, topic, group)
         registry.tries, registry.backoff = tries or registry.tries, pause or registry.backoff
         if unknown_seconds is not None:

@@ -95,6 +95,7 @@ class _Sink:
 
     def open(self, member: _core.Member) -> None:
         self._member = member
+        self._log.native.hold_records(self._name, self._topics, False)
         self._reader = self._opened.enter_context(closing(_core.Consumer.for_sink(self._log.native, self._topics)))
         with closing(self._driver.connect()) as connection:
             if self._driver.dialect == "postgres":

@@ -5,7 +5,6 @@ import threading
 from eventlog import _core
 from eventlog._base.errors import closed
 from eventlog._jobs.registry import Retries
-from eventlog._topics.retention import warn_if_jobs_expire
 from eventlog._topics.topic import Topic, log_of
 
 
@@ -26,7 +25,6 @@ class Membership:
             if self._native is None and not self._is_closed:
                 log, topic = log_of(self._topic), self._topic.name
                 log.session.add_reader(self)
-                warn_if_jobs_expire(log, topic, self._group)
                 self._native = _core.Queue(log.native, topic, self._group, self._retries.tries, self._retries.backoff)
             native = self._native
         if native is None or self._is_closed:

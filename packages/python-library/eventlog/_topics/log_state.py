@@ -15,7 +15,6 @@ class LogState:
         self.identity = identity  # equal for all logs of one directory
         self.is_read_only = is_read_only
         self.queues: dict[tuple[str, str], object] = {}  # keeps their registries alive, by topic and group
-        self.expiring_queues: set[tuple[str, str]] = set()  # those whose retention has been warned of
         # Each takes a topic and a key, and returns such a job if it is on its way to the log.
         self.pending_jobs: list[Callable[[str, str], _core.Record | None]] = []
         weakref.finalize(self, sessions.abandon).atexit = False

@@ -5,14 +5,12 @@ from __future__ import annotations
 import math
 from typing import NamedTuple
 
-from eventlog._base.errors import logger
 from eventlog._topics.log_state import LogState
 from eventlog._topics.topic import alter_topic
 
 
 class TopicSettings(NamedTuple):
     retention: float  # in seconds; infinite if unlimited
-    retention_bytes: int  # negative if unlimited
     retained_groups: list[str]
     has_key_index: bool
     has_process_durability: bool
@@ -32,18 +30,3 @@ def keep_jobs(log: LogState, topic: str, group: str, seconds: float) -> None:
 
 def is_same_retention(stored: float, wanted: float) -> bool:
     return math.isclose(stored, wanted, rel_tol=0, abs_tol=0.0006)  # it is stored in whole milliseconds
-
-
-def warn_if_jobs_expire(log: LogState, topic: str, group: str) -> None:
-    """Warns once for each queue of a log."""
-    if (topic, group) in log.expiring_queues:
-        return
-    stored = settings_of(log, topic)
-    if (stored.retention != math.inf or stored.retention_bytes > 0) and group not in stored.retained_groups:
-        log.expiring_queues.add((topic, group))
-        logger.warning(
-            "the retention of topic %s deletes jobs that group %s has not finished; to keep them, pass keep= to "
-            "Log.queue, or add the group to the config retain.for.groups",
-            topic,
-            group,
-        )

@@ -144,6 +144,7 @@ absl::StatusOr<CommittedRecords> CommittedRecords::Open(
   EVENTLOG_ASSIGN_OR_RETURN(
       auto consumer,
       internal::ConsumerState::Create(engine, {.until = OffsetSpec::Latest(),
+                                               .auto_offset_reset = AutoOffsetReset::kEarliest,
                                                .isolation_level = IsolationLevel::kReadCommitted}));
   CommittedRecords records;
   records.consumer_ = HandleAccess::Make<Consumer>(std::move(consumer));
