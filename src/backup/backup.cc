@@ -50,7 +50,7 @@ absl::Status CopyRun::Start() {
   EVENTLOG_ASSIGN_OR_RETURN(source_,
                             OpenCutSource(input_.file_system, input_.log_directory, &metadata));
   source_.hold_metadata = input_.hold_metadata;
-  time_.ContinueFrom(metadata.checkpoint.made);
+  time_.ContinueFrom(metadata.checkpoint.made, metadata.checkpoint.clock);
   started_ = time_.Now();
   log_id_ = metadata.checkpoint.log_id;
   return absl::OkStatus();
@@ -66,7 +66,7 @@ absl::StatusOr<LogMetadataFiles> CopyRun::CopyWith(LogCopier* copier) {
       return absl::FailedPreconditionError(input_.log_directory +
                                            " was replaced by another log during the copy");
     }
-    EVENTLOG_RETURN_IF_ERROR(copier->Copy(cut, started_));
+    EVENTLOG_RETURN_IF_ERROR(copier->Copy(cut, started_, time_.history()));
     copied = std::move(cut.metadata);
     return absl::OkStatus();
   };

@@ -44,12 +44,13 @@ absl::Status WriteJournal(FileSystem* file_system, const std::string& directory,
 
 }  // namespace
 
-void MarkAsBackup(const LogMoment& made, LogMetadataFiles* metadata) {
+void MarkAsBackup(const LogMoment& made, const ClockHistory& clock, LogMetadataFiles* metadata) {
   auto& [checkpoint, catalog] = *metadata;
   if (IsBackupEpoch(checkpoint.leader_epoch)) return;  // a copy of a backup keeps its epoch
   catalog.next_topic_id = NextBackupBlock(catalog.next_topic_id);
   checkpoint.leader_epoch = NextBackupBlock(checkpoint.leader_epoch);
   checkpoint.made = made;
+  checkpoint.clock = {.gaps = clock.gaps};
   checkpoint.needs_erasure = false;  // the backup has a journal of its own
 }
 

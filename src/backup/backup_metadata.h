@@ -11,8 +11,9 @@
 
 namespace eventlog::inline v1::internal {
 
-// Gives the copy its own range of leader epochs and topic IDs (R17), and the time `made`.
-void MarkAsBackup(const LogMoment& made, LogMetadataFiles* metadata);
+// Gives the copy its own range of leader epochs and topic IDs (R17), and the time `made`. The
+// copy belongs to no boot, so its records do not expire as soon as it is restored.
+void MarkAsBackup(const LogMoment& made, const ClockHistory& clock, LogMetadataFiles* metadata);
 
 // Durably writes the journal, the catalog and, last, the checkpoint. `journal` has at least one
 // group, which may be empty. The segments must already be durable.

@@ -130,7 +130,8 @@ absl::Status LogCopier::RemoveOtherPartitions(const CatalogFile& catalog) {
   return absl::OkStatus();
 }
 
-absl::Status LogCopier::Copy(const LogCut& cut, const LogMoment& started) {
+absl::Status LogCopier::Copy(const LogCut& cut, const LogMoment& started,
+                             const ClockHistory& clock) {
   LogMetadataFiles metadata = cut.metadata;
   auto& [checkpoint, catalog] = metadata;
   const std::string segments = SegmentsDirectory(target_);
@@ -148,7 +149,7 @@ absl::Status LogCopier::Copy(const LogCut& cut, const LogMoment& started) {
   EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(segments));
   checkpoint.partitions.clear();
   for (const auto& [key, entry] : entries_) checkpoint.partitions.push_back(entry);
-  MarkAsBackup(started, &metadata);
+  MarkAsBackup(started, clock, &metadata);
   return WriteBackupMetadata(file_system_, target_, std::move(metadata), absl::MakeSpan(journal_));
 }
 

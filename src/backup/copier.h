@@ -29,8 +29,9 @@ class LogCopier {
         policy_(std::move(policy)) {}
 
   // Copies the log up to `cut`. On success, the copy is complete, verified and durable. `started`
-  // is the start time of the backup run. Returns the same errors as FindCut.
-  absl::Status Copy(const LogCut& cut, const LogMoment& started);
+  // is the start time of the backup run, and `clock` its history. Returns the same errors as
+  // FindCut.
+  absl::Status Copy(const LogCut& cut, const LogMoment& started, const ClockHistory& clock);
 
   // See CutSource::short_lived.
   const std::set<PartitionKey>& short_lived() const { return short_lived_; }

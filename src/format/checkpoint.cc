@@ -178,6 +178,33 @@ absl::Status ReadTransactions(ByteReader* reader, Checkpoint* checkpoint) {
   return absl::OkStatus();
 }
 
+void AppendClock(std::string* to, const ClockHistory& clock) {
+  AppendLe(to, clock.boot);
+  AppendLe(to, clock.origin_ms);
+  AppendLe(to, static_cast<uint32_t>(clock.gaps.size()));
+  for (const ClockGap& gap : clock.gaps) {
+    for (const int64_t ms : {gap.end_ms, gap.length_ms, gap.end_wall_ms}) AppendLe(to, ms);
+  }
+}
+
+absl::Status ReadClockHistory(ByteReader* reader, ClockHistory* clock) {
+  constexpr int64_t kMaxMs = int64_t{1} << 56;  // so that sums of these times cannot overflow
+  bool is_valid = true;
+  const auto read_ms = [&] {
+    const auto ms = reader->Read<int64_t>();
+    is_valid = is_valid && ms > -kMaxMs && ms < kMaxMs;
+    return ms;
+  };
+  clock->boot = reader->Read<uint64_t>();
+  clock->origin_ms = read_ms();
+  const auto count = reader->Read<uint32_t>();
+  if (count > ClockHistory::kMaxGaps) return Corrupt("checkpoint", "too many gaps in log time");
+  clock->gaps.resize(count);
+  for (ClockGap& gap : clock->gaps) gap = {read_ms(), read_ms(), read_ms()};
+  if (!reader->ok() || !is_valid) return Corrupt("checkpoint", "invalid history of the clock");
+  return absl::OkStatus();
+}
+
 absl::Status ReadPartitions(ByteReader* reader, uint64_t count, Checkpoint* checkpoint) {
   if (count > reader->remaining() / kCheckpointEntryBytes) {
     return Corrupt("checkpoint", "the number of partitions is too large for the file");
@@ -227,6 +254,7 @@ std::string EncodeCheckpoint(const Checkpoint& checkpoint) {
   }
   AppendShares(&bytes, checkpoint);
   AppendTransactions(&bytes, checkpoint);
+  AppendClock(&bytes, checkpoint.clock);
   AppendLe(&bytes, static_cast<uint8_t>(checkpoint.needs_erasure));
   char* to = bytes.data();
   std::copy(checkpoint.log_id.bytes.begin(), checkpoint.log_id.bytes.end(), to + 8);
@@ -278,6 +306,7 @@ absl::StatusOr<Checkpoint> DecodeCheckpoint(std::string_view bytes) {
   if (format.version >= 5) EVENTLOG_RETURN_IF_ERROR(ReadShares(&reader, &checkpoint));
   if (format.version >= 6) EVENTLOG_RETURN_IF_ERROR(ReadTransactions(&reader, &checkpoint));
   if (format.version >= 7) {
+    EVENTLOG_RETURN_IF_ERROR(ReadClockHistory(&reader, &checkpoint.clock));
     const auto needs_erasure = reader.Read<uint8_t>();
     if (!reader.ok() || needs_erasure > 1) return Corrupt("checkpoint", "invalid erasure flag");
     checkpoint.needs_erasure = needs_erasure == 1;

@@ -52,14 +52,23 @@
 //            partition        i32
 //            length           u32  of the rest, which is as in transactions.h
 //
+// then the history of the clock (see log_time.h):
+//
+//      boot                   u64  identifies the machine's boot; 0: unknown
+//      origin_ms              i64  the log time at which the monotonic clock of that boot was 0
+//      count                  u32  of gaps in log time, oldest first; at most 16
+//      each: end_ms           i64  log time
+//            length_ms        i64
+//            end_wall_ms      i64  Unix time at end_ms; 0: the gap is final
+//
 // then one byte:
 //
 //      needs_erasure          u8   1: the journal or the arena may have copies of deleted records
 //
 // Older versions lack some fields, and the remaining fields follow without a gap. Version 6 has no
-// needs_erasure. Version 5 also lacks the transaction section, and version 4 the share group
-// section too. Version 2 also lacks idle_since_ms, wall_ms and log_ms, so its header has 104 bytes.
-// No release wrote version 1 or 3.
+// clock history and no needs_erasure. Version 5 also lacks the transaction section, and version 4
+// the share group section too. Version 2 also lacks idle_since_ms, wall_ms and log_ms, so its
+// header has 104 bytes. No release wrote version 1 or 3.
 #pragma once
 
 #include <array>
@@ -131,7 +140,8 @@ struct Checkpoint {
   uint64_t journal_position = 0;
   uint64_t synced_upto = 0;
   int32_t leader_epoch = 0;
-  LogMoment made;                               // when it was made; wall_ms is 0 if unknown
+  LogMoment made;  // when it was made; wall_ms is 0 if unknown
+  ClockHistory clock;
   std::vector<PartitionCheckpoint> partitions;  // sorted by topic_id, partition
   // `offsets` holds the committed offsets, sorted by key, that result from applying all records of
   // __consumer_offsets below `offsets_upto`.

@@ -110,6 +110,9 @@ void AddMaintain(CLI::App* app, Action* action) {
   sub->add_flag("--compact", command.compact,
                 "Fully compact all compacted topics, including the newest records and previously "
                 "compacted segments");
+  sub->add_flag("--trust-clock", command.trust_clock,
+                "Count the time for which the log was closed immediately, even if the wall clock "
+                "is the only evidence for it");
 }
 
 void AddBench(CLI::App* app, Action* action) {

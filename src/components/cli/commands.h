@@ -263,6 +263,7 @@ absl::StatusOr<int> RunStoreStatus(const BackupStatusCommand& command, Output* o
 struct MaintainCommand {
   std::string directory = {};
   bool compact = false;  // fully compact all compacted topics, even if not due
+  bool trust_clock = false;
 };
 // Runs pending retention and compaction, and prints the space freed.
 absl::StatusOr<int> RunMaintain(const MaintainCommand& command, Output* output);

@@ -66,7 +66,8 @@ absl::StatusOr<int> RunMaintain(const MaintainCommand& command, Output* output) 
   Freed freed;
   EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenLog({.directory = command.directory,
                                               .open_mode = OpenMode::kExisting,
-                                              .observer = NoteFreed(&freed)}));
+                                              .observer = NoteFreed(&freed),
+                                              .tuning = {.trust_clock = command.trust_clock}}));
   EVENTLOG_RETURN_IF_ERROR(RunDue(&log));
   if (command.compact) EVENTLOG_RETURN_IF_ERROR(CompactAll(&log));
   EVENTLOG_RETURN_IF_ERROR(log.Close());

@@ -187,7 +187,7 @@ absl::Status LogDownload::Run() {
   lost_ = {};
   EVENTLOG_ASSIGN_OR_RETURN(LogMetadataFiles metadata, builder_.Finish(point_, ends_));
   metadata.checkpoint.leader_epoch = point_.leader_epoch;
-  MarkAsBackup(metadata.checkpoint.made, &metadata);
+  MarkAsBackup(metadata.checkpoint.made, metadata.checkpoint.clock, &metadata);
   GroupBuilder empty_journal;
   EVENTLOG_RETURN_IF_ERROR(WriteBackupMetadata(options_.file_system, directory_,
                                                std::move(metadata), {&empty_journal, 1}));

@@ -115,6 +115,7 @@ absl::Status Checkpointer::MakeLocked(Purpose purpose, absl::Span<const LogStart
   checkpoint.generation = generation_;
   checkpoint.leader_epoch = leader_epoch_;
   checkpoint.made = environment_.time->Now();
+  checkpoint.clock = environment_.time->history();
   checkpoint.needs_erasure = environment_.needs_erasure();
   StartFrom(mark, &checkpoint);
   std::map<const Partition*, int64_t> log_start_of;

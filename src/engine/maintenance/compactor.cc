@@ -77,6 +77,8 @@ void Compactor::StartIfDue() {
     if (!last.error.ok() && now_ms - last.ended_ms < kRetryAfterMs) continue;
     const absl::StatusOr<bool> due = IsCompactionDue(*partition, now_ms);
     if (!due.ok() || !*due) continue;
+    const int64_t lag_ms = partition->config().min_compaction_lag_ms;
+    if (environment_.time->WithGaps(lag_ms) > lag_ms) continue;  // the records may be younger
     return Start(partition, /*everything=*/false);
   }
 }

@@ -155,9 +155,11 @@ absl::StatusOr<RetentionManager::Deletion> RetentionManager::Plan(
     absl::Span<const Holder> holders) const {
   const TopicConfig& config = *topic.config;
   const int64_t now_ms = environment_.time->NowMs();
-  EVENTLOG_ASSIGN_OR_RETURN(
-      int64_t by_time,
-      ExpiredBelow(partition.get(), {.retention_ms = config.retention_ms}, now_ms));
+  const int64_t retention_ms = config.retention_ms == kUnlimited
+                                   ? kUnlimited
+                                   : environment_.time->WithGaps(config.retention_ms);
+  EVENTLOG_ASSIGN_OR_RETURN(int64_t by_time,
+                            ExpiredBelow(partition.get(), {.retention_ms = retention_ms}, now_ms));
   EVENTLOG_ASSIGN_OR_RETURN(
       int64_t by_size,
       ExpiredBelow(partition.get(), {.retention_bytes = config.retention_bytes}, now_ms));

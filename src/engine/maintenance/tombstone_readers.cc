@@ -17,11 +17,12 @@ OffsetCommitKey TombstoneReaders::NoteOf(const std::string& group) const {
 }
 
 void TombstoneReaders::FindReaders() {
-  kept_from_ = kMaxOffset;
   const TopicConfig config = topic_->config();
+  const int64_t age_ms = config.delete_retention_ms;
+  kept_from_ = environment_.time->WithGaps(age_ms) > age_ms ? 0 : kMaxOffset;
   const HeldTopic held = {*topic_->name(), topic_->id(), &config};
   const OffsetStore* const offsets = environment_.groups->store();
-  const int64_t recent_ms = environment_.time->Now().wall_ms - config.delete_retention_ms;
+  const int64_t recent_ms = environment_.time->Now().wall_ms - age_ms;
   std::set<std::string> added;
   for (const CommittedOffset& each : offsets->CommittedIn(held.name, partition_)) {
     AddReader(each.key.group, each.value.offset, each.value.commit_ms > recent_ms);

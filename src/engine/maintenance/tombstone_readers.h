@@ -2,6 +2,7 @@
 // one.
 //
 // A tombstone is kept while one of these applies:
+// - It may have expired only because of a wrong clock (see log_time.h).
 // - Another partition has a value for its key, which key lookups would return again.
 // - A group that holds the topic has not read it, unless the topic has max.compaction.lag.ms.
 // - A group that has committed within delete.retention.ms has not read it. Such a group may be

@@ -383,8 +383,8 @@ void GroupOffsets::Expire() {
   // reconnect.
   if (environment_.health->poisoned() || shares()->is_held()) return;
   const int64_t now_ms = environment_.time->NowMs();
-  const int64_t since_ms =
-      now_ms - absl::ToInt64Milliseconds(environment_.options->tuning.offsets_retention);
+  const int64_t since_ms = now_ms - environment_.time->WithGaps(absl::ToInt64Milliseconds(
+                                        environment_.options->tuning.offsets_retention));
   std::vector<std::string> idle = offsets_.JoinIdle(since_ms, now_ms);
   std::erase_if(idle, [this](const std::string& group) {
     const bool stays = RetentionWaitsFor(group) || HasCursor(group);

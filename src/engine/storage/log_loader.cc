@@ -58,6 +58,7 @@ absl::Status LogLoader::CreateLog() {
   created.checkpoint.generation = 1;
   created.checkpoint.leader_epoch = 1;
   created.checkpoint.made = environment_.time->Now();
+  created.checkpoint.clock = environment_.time->history();
   created.report.clean = true;
   if (environment_.options->memory) {
     EVENTLOG_RETURN_IF_ERROR(CreateDirectories(environment_.storage->file_system(),
@@ -188,6 +189,7 @@ absl::Status LogLoader::ReopenFromMemory() {
         NextLeaderEpoch(checkpoint.leader_epoch, environment_.options->random);
   }
   checkpoint.made = environment_.time->Now();
+  checkpoint.clock = environment_.time->history();
   checkpoint.needs_erasure = environment_.eraser->is_needed();
   const std::vector<std::shared_ptr<Partition>> partitions = environment_.topics->Partitions();
   // The last journal group may be an atomic write whose fsync failed. If any partition has already

@@ -82,7 +82,7 @@ absl::Status LogRecovery::SyncDirectories() {
 
 absl::Status LogRecovery::Load() {
   EVENTLOG_ASSIGN_OR_RETURN(old_, ReadCheckpoint(file_system_, input_.directory));
-  input_.time->ContinueFrom(old_.made);
+  input_.time->ContinueFrom(old_.made, old_.clock);
   if (old_.log_id != input_.catalog->log_id()) {
     return MakeError(ErrorReason::kCorruptData,
                      fmt::format("{} and {} belong to different logs",
@@ -269,6 +269,7 @@ absl::Status LogRecovery::Commit() {
   checkpoint.leader_epoch =
       keeps_epoch ? old_.leader_epoch : NextLeaderEpoch(old_.leader_epoch, input_.random);
   checkpoint.made = input_.time->Now();
+  checkpoint.clock = input_.time->history();
   checkpoint.needs_erasure = old_.needs_erasure || HasTracesOfDeletedTopic();
   checkpoint.offsets = std::move(old_.offsets);
   checkpoint.shares = std::move(old_.shares);

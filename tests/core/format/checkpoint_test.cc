@@ -8,7 +8,7 @@ namespace eventlog::inline v1::internal {
 namespace {
 
 constexpr std::size_t kEmptySharesBytes = 24;
-constexpr std::size_t kEmptyTrailerBytes = 5;  // no transactions, and the erasure flag
+constexpr std::size_t kEmptyTrailerBytes = 25;  // the sections after the share groups
 
 absl::Status Decode(std::string_view bytes) { return DecodeCheckpoint(bytes).status(); }
 
@@ -51,6 +51,18 @@ TEST_CASE("a checkpoint whose share groups were all deleted round-trips", "[form
   Checkpoint checkpoint = FixtureCheckpoint5();
   checkpoint.shares.clear();
   CHECK((DecodeCheckpoint(EncodeCheckpoint(checkpoint)).value() == checkpoint));
+}
+
+TEST_CASE("an invalid clock history in a checkpoint is reported as corruption", "[format]") {
+  const auto with = [](ClockHistory clock) {
+    Checkpoint checkpoint;
+    checkpoint.clock = std::move(clock);
+    return Decode(EncodeCheckpoint(checkpoint));
+  };
+  CHECK(with({.gaps = std::vector<ClockGap>(ClockHistory::kMaxGaps)}).ok());
+  CHECK(IsCorruption(with({.gaps = std::vector<ClockGap>(ClockHistory::kMaxGaps + 1)})));
+  CHECK(IsCorruption(with({.origin_ms = INT64_MIN})));
+  CHECK(IsCorruption(with({.gaps = {{.length_ms = INT64_MAX}}})));
 }
 
 TEST_CASE("the erasure flag of a checkpoint round-trips, and is validated", "[format]") {

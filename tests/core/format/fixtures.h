@@ -266,6 +266,14 @@ inline Checkpoint FixtureCheckpoint() {
   checkpoint.partitions[0].transactions = FixtureTransactions();
   return checkpoint;
 }
+// With the clock history and the notes of version 7.
+inline Checkpoint FixtureCheckpoint7() {
+  Checkpoint checkpoint = FixtureCheckpoint();
+  checkpoint.clock = {77, 1'799'000'000'000, {{1'799'500'000'000, 90'000'000, 1'799'501'000'000}}};
+  checkpoint.offsets.push_back({{"sink", "__:holds:shop.*", 0}, {0, -1, 5, "shop.dead"}});
+  checkpoint.offsets.push_back({{"view", "__:missed:users", 2}, {40, -1, 6, "31"}});
+  return checkpoint;
+}
 
 inline CatalogFile FixtureCatalog() {
   CatalogFile catalog;

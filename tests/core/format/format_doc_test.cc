@@ -359,7 +359,7 @@ TEST_CASE("the journal list matches its documented layout", "[format]") {
 }
 
 TEST_CASE("the checkpoint matches its documented layout", "[format]") {
-  const Checkpoint checkpoint = FixtureCheckpoint();
+  const Checkpoint checkpoint = FixtureCheckpoint7();
   const std::string bytes = EncodeCheckpoint(checkpoint);
   const std::string body = bytes.substr(kCheckpointHeaderBytes);
   CheckHeaderDiagram("checkpoint.h", bytes, kCheckpointFormat, 0,
@@ -372,7 +372,7 @@ TEST_CASE("the checkpoint matches its documented layout", "[format]") {
                       {"leader_epoch", Le(checkpoint.leader_epoch)},
                       {"partition_count", Le(2u)},
                       {"offsets_upto", Le(checkpoint.offsets_upto)},
-                      {"offset_count", Le(uint64_t{2})},
+                      {"offset_count", Le(uint64_t{4})},
                       {"wall_ms", Le(checkpoint.made.wall_ms)},
                       {"log_ms", Le(checkpoint.made.log_ms)},
                       {"body_hash", Le(Hash64(body))}});
@@ -406,7 +406,10 @@ TEST_CASE("the checkpoint matches its documented layout", "[format]") {
   const std::string state = EncodePartitionTransactions(first.transactions);
   const std::string transactions = Le(1u) + Le(first.topic_id) + Le(first.partition) +
                                    Le(static_cast<uint32_t>(state.size())) + state;
-  CHECK((body.substr(2 * kCheckpointEntryBytes) == offsets + shares + transactions + '\0'));
+  const ClockGap& gap = checkpoint.clock.gaps[0];
+  const std::string clock = Le(checkpoint.clock.boot) + Le(checkpoint.clock.origin_ms) + Le(1u) +
+                            Le(gap.end_ms) + Le(gap.length_ms) + Le(gap.end_wall_ms);
+  CHECK((body.substr(2 * kCheckpointEntryBytes) == offsets + shares + transactions + clock + '\0'));
 }
 
 TEST_CASE("the catalog matches its documented layout", "[format]") {

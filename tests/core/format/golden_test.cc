@@ -214,12 +214,12 @@ TEST_CASE("the golden arena chunk stays readable", "[format]") {
 }
 
 TEST_CASE("the golden checkpoint stays readable", "[format]") {
-  const std::string encoded = EncodeCheckpoint(FixtureCheckpoint());
+  const std::string encoded = EncodeCheckpoint(FixtureCheckpoint7());
   const std::string golden = Golden("checkpoint", encoded, 7);
   CHECK((golden == encoded));
   const auto decoded = DecodeCheckpoint(golden);
   REQUIRE(decoded.ok());
-  CHECK((*decoded == FixtureCheckpoint()));
+  CHECK((*decoded == FixtureCheckpoint7()));
 }
 
 TEST_CASE("the golden checkpoints of earlier releases stay readable", "[format]") {

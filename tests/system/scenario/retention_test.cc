@@ -12,6 +12,7 @@
 namespace eventlog::test {
 namespace {
 
+constexpr absl::Duration kOneDay = absl::Hours(24);
 constexpr absl::Duration kTenYears = absl::Hours(10 * 365 * 24);
 
 // A log with one topic "t" and a manual clock.
@@ -25,6 +26,7 @@ class RetentionLog {
     log = Log();
     LogOptions options = place.options();
     options.clock = &clock;
+    options.tuning.trust_clock = trust_clock;
     options.observer = [this](const LogEvent& event) {
       if (event.kind == LogEvent::Kind::kRetained) retained_bytes += event.bytes;
       if (event.kind == LogEvent::Kind::kUnreadDeleted) ++unread_deleted;
@@ -41,6 +43,12 @@ class RetentionLog {
   }
   void Reopen() {
     REQUIRE(log.Close().ok());
+    Open();
+  }
+  // Sets the wall clock while the log is closed.
+  void ReopenAfterStep(absl::Duration step) {
+    REQUIRE(log.Close().ok());
+    clock.SetWall(clock.Now() + step);
     Open();
   }
   void Append(int count, std::size_t bytes = 10, std::optional<absl::Time> timestamp = {}) {
@@ -83,6 +91,7 @@ class RetentionLog {
   Topic topic;
   int64_t retained_bytes = 0;
   int unread_deleted = 0;
+  bool trust_clock = false;
 
  private:
   const World world_;
@@ -226,6 +235,80 @@ TEST_CASE("if the clock is set back between opens, records expire one retention 
   world.Reopen();  // the time that recovery adjusted is persisted
   world.Pass(absl::Minutes(10));
   CHECK(world.Offsets().empty());
+}
+
+TEST_CASE("one opening with a clock that is ahead deletes nothing",
+          "[scenario][promise:retention]") {
+  const absl::Duration retention = GENERATE(absl::Hours(2), 30 * kOneDay);
+  RetentionLog world(GENERATE(World::kMemoryFileSystem, World::kDirectory),
+                     {.retention = retention});
+  world.Append(3);
+  world.ReopenAfterStep(40 * kOneDay);
+  for (int opening = 0; opening < 3; ++opening) {
+    world.Pass(absl::Minutes(10));
+    world.Reopen();
+  }
+  CHECK(world.start() == 0);
+  world.ReopenAfterStep(-40 * kOneDay);
+  world.Pass(retention - absl::Hours(1));
+  world.Reopen();
+  world.Pass(absl::Minutes(10));
+  CHECK(world.start() == 0);
+  world.Pass(absl::Hours(1));
+  CHECK(world.start() == 3);
+}
+
+TEST_CASE("a long downtime counts once the clock agrees a day later, but not for newer records",
+          "[scenario]") {
+  RetentionLog world(GENERATE(World::kMemoryFileSystem, World::kDirectory),
+                     {.retention = 30 * kOneDay, .configs = {{"segment.ms", "1000"}}});
+  for (int i = 0; i < 2; ++i) {
+    world.Append(1);
+    world.Pass(absl::Minutes(1));
+  }
+  world.ReopenAfterStep(40 * kOneDay);
+  world.Append(1);
+  world.Pass(absl::Hours(23));
+  CHECK(world.start() == 0);
+  if (GENERATE(true, false)) world.Reopen();
+  world.Pass(absl::Hours(2));
+  CHECK(world.start() == 1);
+  world.Pass(28 * kOneDay);
+  CHECK(world.start() == 1);
+}
+
+TEST_CASE(
+    "a downtime counts immediately if the monotonic clock confirms it or the clock is trusted",
+    "[scenario]") {
+  RetentionLog world(GENERATE(World::kMemoryFileSystem, World::kDirectory),
+                     {.retention = 30 * kOneDay});
+  world.Append(3);
+  if (GENERATE(true, false)) {
+    world.trust_clock = true;
+    world.ReopenAfterStep(40 * kOneDay);
+  } else {
+    REQUIRE(world.log.Close().ok());
+    world.clock.Advance(40 * kOneDay);
+    world.Open();
+  }
+  world.Pass(absl::ZeroDuration());
+  CHECK(world.start() == 3);
+}
+
+TEST_CASE("the records of an old backup do not expire as soon as it is restored",
+          "[scenario][not-leader]") {
+  const TempDir directory;
+  ManualClock clock;
+  {
+    Log log = OpenLog({.directory = directory / "log", .clock = &clock});
+    REQUIRE(log.OpenTopic("t", {.retention = kOneDay})->Append({.value = "v"}).ok());
+    REQUIRE(log.Backup(directory / "backup").ok());
+  }
+  clock.Advance(40 * kOneDay);
+  REQUIRE(Log::Restore(directory / "backup", directory / "restored").ok());
+  Log log = OpenLog({.directory = directory / "restored", .clock = &clock});
+  REQUIRE(log.RunMaintenance().ok());
+  CHECK(ReadTopic(&log, "t").size() == 1);
 }
 
 TEST_CASE("retention deletes the oldest segments while the rest still total retention_bytes",
