@@ -12,7 +12,7 @@ add_library(eventlog_modes STATIC
   campaign.cc coverage.cc member.cc member_log.cc members.cc plan.cc series.cc table.cc workload.cc
   workloads/backups.cc workloads/connectors.cc workloads/event_store.cc workloads/groups.cc
   workloads/kafka_clients.cc workloads/kafka_requests.cc workloads/records.cc workloads/removal.cc
-  workloads/streams.cc)
+  workloads/stopped_readers.cc workloads/streams.cc)
 target_compile_options(eventlog_modes PRIVATE -O0)
 target_link_libraries(eventlog_modes
   PUBLIC eventlog_lab

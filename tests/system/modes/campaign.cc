@@ -30,6 +30,7 @@ class Supervisor {
 
  private:
   absl::Status Inject(Fault fault);
+  absl::Status JumpClock(std::size_t writer);
   absl::Status SuspendAcrossFailover();
   absl::Status KillDuringFsync();
   absl::Status Restore();
@@ -86,7 +87,11 @@ absl::Status Supervisor::Inject(Fault fault) {
       members_.Resume(victim);
       break;
     case Fault::kClockJump:
-      facts_->clock_offset_seconds += (rng_.Chance(170) ? 8 : -8) * 86'400;
+      return JumpClock(writer);
+    case Fault::kStoppedReaders:
+      facts_->are_readers_stopped = true;
+      EVENTLOG_RETURN_IF_ERROR(RunFor(60 * kSimulatedDayMs, 70 * kSimulatedDayMs));
+      facts_->are_readers_stopped = false;
       break;
     case Fault::kSuspensionAcrossFailover:
       return SuspendAcrossFailover();
@@ -95,6 +100,17 @@ absl::Status Supervisor::Inject(Fault fault) {
     case Fault::kRestore:
       return Restore();
   }
+  return absl::OkStatus();
+}
+
+// The clock jumps while the writer runs, or while it restarts.
+absl::Status Supervisor::JumpClock(std::size_t writer) {
+  const bool restarts = plan_.deployment != Deployment::kMemory && rng_.Chance(170);
+  const bool is_forward = rng_.Chance(170);
+  if (restarts) members_.Kill(writer);
+  facts_->forward_clock_jumps += is_forward ? 1 : 0;
+  facts_->clock_offset_seconds += (is_forward ? 8 : -8) * 86'400;
+  if (restarts) members_.Start(writer);
   return absl::OkStatus();
 }
 

@@ -86,16 +86,29 @@ struct TargetFacts {
   std::atomic<int64_t> repeated_puts;
 };
 
+// The progress of one reader that the fault "stopped readers" stops.
+struct ReaderFacts {
+  std::atomic<bool> is_known;      // the log has stored its position or its hold
+  std::atomic<int64_t> next;       // the offset after the last record that it has received
+  std::atomic<int64_t> tombstone;  // the offset of a tombstone whose value it has received
+  // An error is lost with the process whose poll was about to return it.
+  std::array<std::atomic<bool>, kMaxMembers> is_polling;
+  std::atomic<int64_t> killed_polls;
+};
+
 struct Facts {
   std::atomic<int64_t> round;  // increases before and after each fault
   std::atomic<int64_t> restores;
   std::atomic<int64_t> clock_offset_seconds;
+  std::atomic<int64_t> forward_clock_jumps;
+  std::atomic<bool> are_readers_stopped;
   std::atomic<bool> has_violation;
   SharedText violation;
   SharedText cluster_address;  // the Kafka cluster to which the log is mirrored
   std::array<MemberFacts, kMaxMembers> members;
   std::array<WorkloadFacts, kMaxFeatures> workloads;
-  std::array<TargetFacts, 2> targets;  // of writable logs, and of the read-only log
+  std::array<std::array<ReaderFacts, 8>, 16> readers;  // by number of restores
+  std::array<TargetFacts, 2> targets;                  // of writable logs, and of the read-only log
   CoordinatorFacts coordinator;
 };
 

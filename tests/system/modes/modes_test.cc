@@ -16,6 +16,7 @@ struct Rows {
   const char* last;
 };
 constexpr Rows kCore = {"Append and poll", "Metrics"};
+constexpr Rows kHolds = {"Holds and loss reports", "Holds and loss reports"};
 constexpr Rows kBackups = {"Backup", "Topic restore"};
 constexpr Rows kComponents = {"Event store", "Outbox"};
 constexpr Rows kKafka = {"Kafka mirror", "Kafka share groups"};
@@ -40,7 +41,7 @@ std::string Run(Deployment deployment, Rows rows, uint64_t seed) {
 
 TEST_CASE("the sample has every feature") {
   std::vector<std::size_t> features;
-  for (const Rows& rows : {kCore, kBackups, kComponents, kKafka}) {
+  for (const Rows& rows : {kCore, kHolds, kBackups, kComponents, kKafka}) {
     const Plan plan = Plan::WithAllFaults(Deployment::kMemory, rows.first, rows.last, 1, "");
     features.insert(features.end(), plan.features.begin(), plan.features.end());
   }
@@ -56,6 +57,12 @@ TEST_CASE("the core works on disk and after a restore") {
 TEST_CASE("the core works in a shared log") { CHECK(Run(Deployment::kShared, kCore, 3) == ""); }
 
 TEST_CASE("the core works in replicas") { CHECK(Run(Deployment::kReplicated, kCore, 4) == ""); }
+
+TEST_CASE("no stopped reader has a silent gap in any deployment") {
+  const Deployment deployment = GENERATE(Deployment::kMemory, Deployment::kDisk,
+                                         Deployment::kShared, Deployment::kReplicated);
+  CHECK(Run(deployment, kHolds, 14) == "");
+}
 
 TEST_CASE("backups work or are rejected in every deployment") {
   const Deployment deployment = GENERATE(Deployment::kMemory, Deployment::kDisk,

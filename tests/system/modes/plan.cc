@@ -66,6 +66,7 @@ bool Applies(Fault fault, Mode mode) {
   switch (fault) {
     case Fault::kSuspension:
     case Fault::kClockJump:
+    case Fault::kStoppedReaders:
       return true;
     case Fault::kSuspensionAcrossFailover:
       return mode != Mode::kMemory && mode != Mode::kDisk && mode != Mode::kRestored;

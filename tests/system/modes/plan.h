@@ -28,11 +28,20 @@ enum class Fault {
   kSuspensionAcrossFailover,
   kKillDuringFsync,
   kClockJump,
+  kStoppedReaders,
   kRestore,
 };
-inline constexpr std::array<std::string_view, 7> kFaultNames = {
-    "kill",       "close",  "suspension", "suspension across a failover", "kill during an fsync",
-    "clock jump", "restore"};
+inline constexpr std::array<std::string_view, 8> kFaultNames = {"kill",
+                                                                "close",
+                                                                "suspension",
+                                                                "suspension across a failover",
+                                                                "kill during an fsync",
+                                                                "clock jump",
+                                                                "stopped readers",
+                                                                "restore"};
+
+// The length of a day in the topics of the readers that kStoppedReaders stops for 60 days.
+inline constexpr int64_t kSimulatedDayMs = 10;
 
 // Whether a process can be in this mode after the fault.
 bool Applies(Fault fault, Mode mode);

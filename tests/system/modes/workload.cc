@@ -50,9 +50,10 @@ std::string Workload::SinceRestore(std::string_view name) const {
 
 std::unique_ptr<Workload> NewWorkload(const WorkloadRequest& request) {
   std::unique_ptr<Workload> workload;
-  for (const auto make : {NewRecordWorkload, NewGroupWorkload, NewRemovalWorkload,
-                          NewBackupWorkload, NewEventStoreWorkload, NewStreamsWorkload,
-                          NewConnectorWorkload, NewKafkaWorkload, NewKafkaRequestWorkload}) {
+  for (const auto make :
+       {NewRecordWorkload, NewGroupWorkload, NewRemovalWorkload, NewStoppedReaderWorkload,
+        NewBackupWorkload, NewEventStoreWorkload, NewStreamsWorkload, NewConnectorWorkload,
+        NewKafkaWorkload, NewKafkaRequestWorkload}) {
     if (workload == nullptr) workload = make(request);
   }
   EVENTLOG_ASSERT(workload != nullptr);  // every row of the table needs a workload

@@ -88,6 +88,7 @@ struct WorkloadRequest {
 std::unique_ptr<Workload> NewRecordWorkload(const WorkloadRequest& request);
 std::unique_ptr<Workload> NewGroupWorkload(const WorkloadRequest& request);
 std::unique_ptr<Workload> NewRemovalWorkload(const WorkloadRequest& request);
+std::unique_ptr<Workload> NewStoppedReaderWorkload(const WorkloadRequest& request);
 std::unique_ptr<Workload> NewBackupWorkload(const WorkloadRequest& request);
 std::unique_ptr<Workload> NewEventStoreWorkload(const WorkloadRequest& request);
 std::unique_ptr<Workload> NewStreamsWorkload(const WorkloadRequest& request);

@@ -20,9 +20,10 @@ absl::StatusOr<int64_t> CheckRetained(Log& log, const Topic& topic, int64_t dele
     return Violation(fmt::format("the log starts at {}, but the records before {} were deleted",
                                  before.log_start_offset, deleted));
   }
-  EVENTLOG_ASSIGN_OR_RETURN(
-      Consumer consumer,
-      log.NewConsumer({.topics = {std::string(topic.name())}, .until = OffsetSpec::Latest()}));
+  EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer,
+                            log.NewConsumer({.topics = {std::string(topic.name())},
+                                             .until = OffsetSpec::Latest(),
+                                             .auto_offset_reset = AutoOffsetReset::kEarliest}));
   int64_t next = before.log_start_offset;
   EVENTLOG_RETURN_IF_ERROR(ReadToEnd(&consumer, [&](const RecordView& record) {
     if (record.offset() != next) {
