@@ -213,7 +213,10 @@ void Application::ReportCommits(Fact::Kind kind, const std::string& group, const
 }
 
 absl::Status Application::Consume(const std::string& group, const std::string& topic) {
-  EVENTLOG_ASSIGN_OR_RETURN(auto consumer, log_.NewConsumer({.group = group, .topics = {topic}}));
+  EVENTLOG_ASSIGN_OR_RETURN(
+      auto consumer,
+      log_.NewConsumer(
+          {.group = group, .topics = {topic}, .auto_offset_reset = AutoOffsetReset::kEarliest}));
   ConsumerRecords records;
   do {
     const absl::Status polled = consumer.Poll(absl::ZeroDuration(), &records);

@@ -38,6 +38,7 @@ void LogSession::NewReader() {
   ConsumerOptions options;
   options.group = reader.group;
   options.topics = reader.topics;
+  options.auto_offset_reset = AutoOffsetReset::kEarliest;
   options.max_poll_records = (how & 0x20) != 0 ? 2 : 500;
   options.tuning.fetch_bytes = 1 << 10;
   auto consumer = log_.NewConsumer(options);

@@ -371,8 +371,9 @@ void Campaign::ReadFromStart() {
 void Campaign::ReadFromEnd() {
   while (!stop_) {
     ReadCheck check(&witness);
-    auto consumer = log_->NewConsumer(
-        {.topics = {kTopics.begin(), kTopics.end()}, .from = OffsetSpec::Latest()});
+    auto consumer = log_->NewConsumer({.topics = {kTopics.begin(), kTopics.end()},
+                                       .from = OffsetSpec::Latest(),
+                                       .auto_offset_reset = AutoOffsetReset::kEarliest});
     if (!consumer.ok()) {
       witness.Expect("NewConsumer", consumer.status(), kAllowedErrors);
       continue;
@@ -390,6 +391,7 @@ void Campaign::ReadAsTwins() {
     std::vector<Consumer> twins;
     for (std::size_t i = 0; i < checks.size(); ++i) {
       auto consumer = log_->NewConsumer({.assignment = {{"disk", 0}, {"process", 1}, {"aged", 0}},
+                                         .auto_offset_reset = AutoOffsetReset::kEarliest,
                                          .max_poll_records = 20 + static_cast<int>(i) * 200});
       if (consumer.ok()) twins.push_back(*std::move(consumer));
       witness.Expect("NewConsumer", consumer.status(), kAllowedErrors);
@@ -408,7 +410,8 @@ void Campaign::ReadAnywhere() {
     const auto [incarnation, partition] = AnyPlace(&random);
     const TopicPartition place = {incarnation->topic, partition};
     ReadCheck check(&witness);
-    auto consumer = log_->NewConsumer({.assignment = {place}});
+    auto consumer =
+        log_->NewConsumer({.assignment = {place}, .auto_offset_reset = AutoOffsetReset::kEarliest});
     if (!consumer.ok()) {
       witness.Expect("NewConsumer", consumer.status(),
                      {ErrorReason::kPoisoned, ErrorReason::kUnknownTopic,
@@ -466,8 +469,9 @@ void Campaign::CheckFirstAt(absl::Time time, int64_t end, Consumer* consumer,
 
 void Campaign::ReadAsGroup() {
   while (!stop_) {
-    auto consumer =
-        log_->NewConsumer({.group = "readers", .topics = {"disk", "process", "aged", "sized"}});
+    auto consumer = log_->NewConsumer({.group = "readers",
+                                       .topics = {"disk", "process", "aged", "sized"},
+                                       .auto_offset_reset = AutoOffsetReset::kEarliest});
     if (!consumer.ok()) {
       witness.Expect("NewConsumer", consumer.status(), kAllowedErrors);
       continue;
