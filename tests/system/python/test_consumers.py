@@ -70,10 +70,11 @@ def test_a_consumer_without_a_group_is_a_plain_iterator(log: Log) -> None:
     assert (next(consumer).text, numbers(consumer), next(consumer, None)) == ("0", [1, 2], None)
 
 
-def test_polled_records_are_committed_by_the_next_poll(log: Log) -> None:
+def test_polled_records_are_committed_by_commit(log: Log) -> None:
     topic = fill(log, 3)
     with log.consumer("g", "t") as consumer:
         assert len(consumer.poll()) == 3 and log.lag("g") == 3
+        consumer.commit()
         assert consumer.poll(0.01) == [] and log.lag("g") == 0
         topic.append("3")
         assert select.select([consumer], [], [], LONG)[0]
@@ -81,6 +82,44 @@ def test_polled_records_are_committed_by_the_next_poll(log: Log) -> None:
     assert log.lag("g") == 1
     with raises("CLOSED"):
         consumer.poll()
+
+
+def test_poll_raises_until_its_batch_is_finished_or_rewound(log: Log) -> None:
+    fill(log, 6, partitions=2)
+    with log.consumer("g", "t") as consumer:
+        batch = consumer.poll()
+        for call in [consumer.poll, consumer.__next__]:
+            with raises("UNFINISHED_BATCH"):
+                call()
+        with log.write() as write:
+            write.done(batch[-1])
+        left = [record.text for record in batch if record.partition != batch[-1].partition]
+        with raises("UNFINISHED_BATCH"):
+            consumer.poll()
+        consumer.rewind()
+        batch = consumer.poll()
+        assert [record.text for record in batch] == left and log.lag("g") == len(left)
+        with log.write() as write:
+            write.done(batch[-1])
+        assert consumer.poll() == [] and log.lag("g") == 0
+
+
+def test_poll_starts_with_the_record_at_which_a_loop_has_failed(log: Log) -> None:
+    fill(log, 3)
+    with log.consumer("g", "t") as consumer:
+        for record in consumer:
+            if record.text == "1":
+                break
+        assert [record.text for record in consumer.poll()] == ["1", "2"]
+    assert log.lag("g") == 2
+
+
+def test_poll_without_a_group_needs_no_commit(log: Log) -> None:
+    fill(log, 3)
+    with log.read("t") as reader:
+        assert (len(reader.poll()), reader.poll()) == (3, [])
+        with raises("NO_GROUP"):
+            reader.rewind()
 
 
 def test_group_that_starts_at_the_end_misses_no_records_while_closed(log: Log) -> None:

@@ -154,7 +154,7 @@ def test_write_cannot_be_reused_after_its_block(log: Log) -> None:
 
 def test_every_library_error_reason_has_a_python_name() -> None:
     names = set(re.findall(r'"([A-Z_]+)"', (ROOT / "src/base/error.cc").read_text("utf-8")))
-    assert names - {"NONE", "WOKEN_UP"} == set(get_args(eventlog.Reason))
+    assert names - {"NONE", "WOKEN_UP"} == set(get_args(eventlog.Reason)) - {"UNFINISHED_BATCH"}
 
 
 def test_messages_that_reach_python_contain_no_cpp_names() -> None:

@@ -13,7 +13,7 @@ Reason: TypeAlias = Literal[
     "CLOSED", "POISONED", "FORKED", "IN_CALLBACK", "NO_GROUP", "CONFIG_MISMATCH", "LOCKED", "NOT_ON_THIS_FILE_SYSTEM",
     "GROUP_ACTIVE", "NO_KEY_INDEX", "NOT_LEADER", "NOT_HELD", "INCONSISTENT_GROUP_PROTOCOL", "AMBIGUOUS_KEY",
     "DISK_FULL", "BUFFER_FULL", "TIMED_OUT", "CORRUPT_DATA", "DURABLE_DATA_MISSING", "CONFLICT",
-    "NEWER_FORMAT", "RESERVED_TOPIC", "READ_ONLY", "NOT_ENOUGH_REPLICAS", "UNKNOWN",
+    "NEWER_FORMAT", "RESERVED_TOPIC", "READ_ONLY", "NOT_ENOUGH_REPLICAS", "UNFINISHED_BATCH", "UNKNOWN",
 ]  # fmt: skip
 
 
@@ -62,6 +62,7 @@ _NAMES = {
     "TopicOptions::cleanup_policy": "the config cleanup.policy",
     "Assignor::kUniform": "share=True",
     "OpenMode::kReadOnly": 'mode="read"',
+    "the option 'force'": "force=True",
     "Log::Reopen": "Log.reopen",
     "Log::Close": "Log.close",
     "Command::Read, Command::Append or Aggregates::Load(command, stream)": "tx.read, tx.append or tx.load",

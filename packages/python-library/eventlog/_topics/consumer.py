@@ -24,7 +24,7 @@ class Consumer(ClosableReader[_core.Consumer]):
     A record is done when the loop requests the next one. Done records are committed before the loop waits or fetches
     more, and at the end of the `with` block. After a crash, an exception or a `break`, the group may therefore receive
     a few records again, but never misses one: a new loop starts at the first record that is not done. Do the work
-    inside the loop, because `list(consumer)` marks all records as done. For batches use `poll`.
+    inside the loop, because `list(consumer)` marks all records as done. For batches use `poll` and `commit`.
 
     Only one loop may use it at a time: a second thread or task raises `RuntimeError`. Any thread can `close` it.
     """
@@ -40,6 +40,7 @@ class Consumer(ClosableReader[_core.Consumer]):
         self._batch: list[Record] = []
         self._next = 0  # index of the next record in the batch
         self._done = 0  # number of done records in the batch
+        self._polled = 0  # end of the records in the batch that `poll` has returned to a group
         self._user: int | None = None  # the thread that is currently consuming
         self._async_loops = 0  # number of async loops started
         self._session.add_reader(self)
@@ -60,6 +61,7 @@ class Consumer(ClosableReader[_core.Consumer]):
 
     def __next__(self) -> Record:
         with self._exclusive_use():
+            self._check_poll_is_finished()
             if not (self._has_next() or self._fill(self._timeout)):
                 raise StopIteration
         self._next += 1
@@ -77,17 +79,32 @@ class Consumer(ClosableReader[_core.Consumer]):
         return self
 
     def poll(self, timeout: Duration = 0) -> list[Record]:
-        """Returns the next batch of records, or an empty list after `timeout`. They count as done at the next call."""
+        """Returns the next batch of records, or an empty list after `timeout`.
+
+        In a group, finish each batch with `commit` or `Write.done`, or call `rewind` to receive it again. Until then
+        the next `poll` raises `Error` ("UNFINISHED_BATCH"), and closing the consumer commits none of the batch.
+        """
         seconds = to_timeout(timeout)
         with self._exclusive_use():
+            self._check_poll_is_finished()
+            self._go_back_to_undone()
             records = self._batch[self._done :] if self._has_next() or self._fill(seconds) else []
         if self._is_closed:
             raise closed("consumer")
         self._next = self._done + len(records)
+        if self._group is not None:
+            self._polled = self._next
         return records
 
+    def rewind(self) -> None:
+        """Makes the next `poll` return the records that are not done again. Call it after a batch has failed."""
+        with self._exclusive_use(), self._call():
+            if self._group is None:
+                raise Error("only a consumer of a group can rewind: use seek", "NO_GROUP")
+            self._go_back_to_undone()
+
     def commit(self) -> None:
-        """Commits the done records and the loop's current record. Call it before a `break`."""
+        """Commits the batch from `poll`, or the done records and the loop's current one. Call it before a `break`."""
         with self._exclusive_use(), self._call() as native:
             if self._group is None:
                 raise Error("only a consumer of a group can commit", "NO_GROUP")
@@ -99,7 +116,7 @@ class Consumer(ClosableReader[_core.Consumer]):
         place = to_place(to)
         with self._exclusive_use(), self._call() as native:
             native.seek(place)
-            self._batch, self._next, self._done = [], 0, 0
+            self._batch, self._next, self._done, self._polled = [], 0, 0, 0
             if self._group is not None:
                 native.commit_positions()
 
@@ -145,9 +162,21 @@ class Consumer(ClosableReader[_core.Consumer]):
     def _go_back_to_undone(self) -> None:
         """Rewinds, so that a new loop after a caught exception does not skip the failed record."""
         if self._group is not None:
-            while self._done < self._next and _core.is_committed(self._batch[self._done]):  # by a Write
-                self._done += 1
-            self._next = self._done
+            # A Write may have committed some. Change the list in place, because the native consumer knows it.
+            returned = slice(self._done, self._next)
+            self._batch[returned] = [record for record in self._batch[returned] if not _core.is_committed(record)]
+            self._next, self._polled = self._done, 0
+
+    def _check_poll_is_finished(self) -> None:
+        if self._done >= self._polled:
+            return
+        unfinished = sum(not _core.is_committed(record) for record in self._batch[self._done : self._polled])
+        if unfinished and not self._is_closed:
+            raise Error(
+                f"{unfinished} records from the previous poll of group {self._group} are unfinished: call commit() "
+                "after processing them, or rewind() to receive them again",
+                "UNFINISHED_BATCH",
+            )
 
     def _has_next(self) -> bool:
         """Marks the earlier records as done, and returns whether the batch has another one."""
@@ -188,7 +217,7 @@ class Consumer(ClosableReader[_core.Consumer]):
         with self._call() as native:
             if self._done == len(self._batch):  # another loop may already have fetched
                 self._commit_done(native)
-                self._batch, self._next, self._done = native.poll(self._batch), 0, 0
+                self._batch, self._next, self._done, self._polled = native.poll(self._batch), 0, 0, 0
             if self._batch or monotonic() >= deadline:
                 return None
             return native, native.fileno()
