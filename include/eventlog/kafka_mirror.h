@@ -81,17 +81,23 @@ class KafkaMirror {
   // the log. Same errors as Start; also Unavailable, PermissionDenied and Unauthenticated.
   [[nodiscard]] static absl::StatusOr<std::vector<std::string>> FindObstacles(
       Log& log, const KafkaMirrorOptions& options);
+  // Like FindObstacles, and also lists what HandOver would strand: unfinished and dead jobs, open
+  // transactions, event stores, source connectors, and sink connectors that lag.
+  [[nodiscard]] static absl::StatusOr<std::vector<std::string>> FindHandOverObstacles(
+      Log& log, const KafkaMirrorOptions& options);
 
   // Permanently migrates the log in this directory to the cluster. Makes the log read-only, and
-  // then waits until the cluster has all records and the offsets of each group in `options.groups`.
-  // Run a mirror with the same name beforehand, while the application is still running, so that
-  // this takes only seconds. No process may have the log open for writing.
+  // then waits until the cluster has all records and the offsets of each group in `options.groups`,
+  // or of all groups if that is empty. Run a mirror with the same name beforehand, while the
+  // application is still running, so that this takes only seconds. No process may have the log open
+  // for writing.
   //
-  // FailedPrecondition (kLocked; a group cannot be migrated, or the cluster would soon delete
-  // records that the log retains, as the message explains); DeadlineExceeded (kTimedOut); other
-  // errors as FindObstacles and Log::Open. If the hand-over has begun, the log remains read-only
-  // after an error: call this again, or call CancelHandOver. Once it has returned OK, it cannot be
-  // undone.
+  // FailedPrecondition if it would strand something, see FindHandOverObstacles; the log then stays
+  // writable. FailedPrecondition (kLocked; a group cannot be migrated, or the cluster would soon
+  // delete records that the log retains, as the message explains); DeadlineExceeded (kTimedOut);
+  // other errors as FindObstacles and Log::Open. If the hand-over has begun, the log remains
+  // read-only after an error: call this again, or call CancelHandOver. Once it has returned OK, it
+  // cannot be undone.
   [[nodiscard]] static absl::Status HandOver(std::string_view directory,
                                              const KafkaMirrorOptions& options,
                                              absl::Duration timeout);

@@ -77,7 +77,8 @@ void AddHandOver(CLI::App* app, Action* action) {
       app, "hand-over", "Permanently migrate a log to an Apache Kafka cluster",
       "First copies the log as `mirror` does. The final step requires that no other process has\n"
       "the log open: it copies the remaining records, commits the group offsets in the cluster,\n"
-      "and leaves the log read-only.\n"
+      "and leaves the log read-only. It fails if it would strand jobs, connectors, event stores\n"
+      "or open transactions; --dry-run lists them.\n"
       "Examples:\n"
       "  eventlog hand-over shop --to kafka.example:9092\n"
       "  eventlog hand-over shop --cancel",

@@ -15,6 +15,9 @@
 
 namespace eventlog::inline v1::internal {
 
+// A pseudo-topic whose offset metadata holds the sink's own state.
+inline constexpr std::string_view kSinkStateTopic = "eventlog.sink";
+
 enum class OffsetLocation { kTarget, kGroup };
 
 // Seeks `reader` to the stored offset `kept`. The metadata of `kept` is the ID that its topic had,

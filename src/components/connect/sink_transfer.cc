@@ -12,8 +12,7 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// A pseudo-topic whose offset metadata holds the sink's own state.
-constexpr std::string_view kMetadataTopic = "eventlog.sink";
+// The partitions of kSinkStateTopic.
 constexpr int32_t kIdsPartition = 0;
 constexpr int32_t kNamingPartition = 1;
 // Estimated size of a record. A poll reads a limited number of bytes from each partition, and this
@@ -94,10 +93,10 @@ absl::Status SinkTransfer::SeekToStoredOffsets() {
 }
 
 void SinkTransfer::LoadMetadata(const OffsetMap& kept) {
-  const auto ids = kept.find({std::string(kMetadataTopic), kIdsPartition});
+  const auto ids = kept.find({std::string(kSinkStateTopic), kIdsPartition});
   stored_ids_ = ids == kept.end() ? TopicIds() : DecodeTopicIds(ids->second.metadata);
   if (target_keeps_offsets_) return;
-  const auto naming = kept.find({std::string(kMetadataTopic), kNamingPartition});
+  const auto naming = kept.find({std::string(kSinkStateTopic), kNamingPartition});
   stored_naming_ = naming == kept.end() ? "" : naming->second.metadata;
   const bool has_begun = ids != kept.end();
   naming_ = task_->Naming(has_begun ? std::optional(stored_naming_) : std::nullopt);
@@ -351,7 +350,7 @@ absl::Status SinkTransfer::CommitDurable() {
 void SinkTransfer::AddMetadata(const TopicIds& ids, WriteBatch* batch) {
   const auto add = [&](int32_t partition, std::string text) {
     const TopicPartitionOffset note = {
-        .topic = std::string(kMetadataTopic), .partition = partition, .metadata = std::move(text)};
+        .topic = std::string(kSinkStateTopic), .partition = partition, .metadata = std::move(text)};
     batch->CommitOffsets(member_->GroupMetadata(), {&note, 1});
   };
   if (ids != stored_ids_) add(kIdsPartition, EncodeTopicIds(ids));

@@ -8,5 +8,5 @@ eventlog_connector(kafka_client
           group_client.cc groups.cc hand_over.cc kafka_cluster.cc kafka_consumer.cc kafka_log.cc
           kafka_producer.cc kafka_topic.cc mirror.cc mirror_task.cc mirrored_groups.cc
           mirrored_topic.cc positions.cc positions_reader.cc produce.cc remote_retention.cc
-          retention_watch.cc sender.cc session.cc skipped_topics.cc topics.cc
+          retention_watch.cc sender.cc session.cc skipped_topics.cc stranded.cc topics.cc
           transactional_producer.cc writer.cc)

@@ -2,9 +2,9 @@
 
 #include <string>
 
+#include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/text.h"
-#include "catalog/topic_config.h"
 #include "eventlog/file_system.h"
 #include "eventlog/kafka_mirror.h"
 #include "fmt/format.h"
@@ -12,6 +12,7 @@
 #include "kafka_client/client.h"
 #include "kafka_client/mirrored_topic.h"
 #include "kafka_client/remote_retention.h"
+#include "kafka_client/stranded.h"
 
 namespace eventlog::inline v1 {
 namespace {
@@ -37,24 +38,19 @@ absl::Status CheckTimes(const std::string& directory, const KafkaMirrorOptions& 
   return all.empty() ? absl::OkStatus() : absl::FailedPreconditionError(all);
 }
 
-// An event store could no longer be written, neither in the log nor in the cluster.
-absl::Status CheckNoEventStore(const std::string& directory) {
+absl::Status CheckNothingStranded(const std::string& directory) {
   EVENTLOG_ASSIGN_OR_RETURN(Log log,
                             Log::Open({.directory = directory, .open_mode = OpenMode::kReadOnly}));
-  EVENTLOG_ASSIGN_OR_RETURN(const auto topics, kafka_client::TopicsOf(log, {"*"}));
-  for (const TopicDescription& topic : topics) {
-    if (!internal::IsManaged(topic.options.configs)) continue;
-    return absl::FailedPreconditionError(
-        fmt::format("cannot hand over the log: topic {} is an event store, which does not work on "
-                    "Kafka; keep mirroring it, or delete it first",
-                    topic.name));
-  }
-  return absl::OkStatus();
+  EVENTLOG_ASSIGN_OR_RETURN(const auto stranded, kafka_client::FindStranded(log));
+  if (stranded.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError("cannot hand over the log: " +
+                                       absl::StrJoin(stranded, ". "));
 }
 
 // Mirrors the log until the cluster has all records and group offsets.
-absl::Status Finish(const std::string& directory, const KafkaMirrorOptions& options,
+absl::Status Finish(const std::string& directory, KafkaMirrorOptions options,
                     absl::Duration timeout) {
+  if (options.groups.empty()) options.groups = {"*"};
   EVENTLOG_ASSIGN_OR_RETURN(Log log,
                             Log::Open({.directory = directory, .open_mode = OpenMode::kReadOnly}));
   EVENTLOG_ASSIGN_OR_RETURN(KafkaMirror mirror, KafkaMirror::Start(log, options));
@@ -72,16 +68,28 @@ absl::Status Finish(const std::string& directory, const KafkaMirrorOptions& opti
 
 }  // namespace
 
+absl::StatusOr<std::vector<std::string>> KafkaMirror::FindHandOverObstacles(
+    Log& log, const KafkaMirrorOptions& options) {
+  EVENTLOG_ASSIGN_OR_RETURN(std::vector<std::string> obstacles, FindObstacles(log, options));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto stranded, kafka_client::FindStranded(log));
+  obstacles.insert(obstacles.end(), stranded.begin(), stranded.end());
+  return obstacles;
+}
+
 absl::Status KafkaMirror::HandOver(std::string_view directory, const KafkaMirrorOptions& options,
                                    absl::Duration timeout) {
   FileSystem* const files = FileSystem::Posix();
   const std::string path = internal::RealPath(std::string(directory));
   EVENTLOG_ASSIGN_OR_RETURN(const auto before, internal::ReadHandOver(files, path));
   if (before == HandOver::kDone) return absl::OkStatus();
-  EVENTLOG_RETURN_IF_ERROR(CheckNoEventStore(path));
   EVENTLOG_RETURN_IF_ERROR(CheckTimes(path, options));
   if (before == HandOver::kNone) {
     EVENTLOG_RETURN_IF_ERROR(internal::SetHandOver(files, path, HandOver::kBegun));
+  }
+  // Check only now, when no process can add a job any more.
+  if (absl::Status stranded = CheckNothingStranded(path); !stranded.ok()) {
+    EVENTLOG_RETURN_IF_ERROR(internal::SetHandOver(files, path, HandOver::kNone));
+    return stranded;
   }
   EVENTLOG_RETURN_IF_ERROR(Finish(path, options, timeout));
   return internal::SetHandOver(files, path, HandOver::kDone);

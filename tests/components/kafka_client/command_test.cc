@@ -76,6 +76,18 @@ TEST_CASE("a mirror dry run reports name collisions and timestamp problems") {
   CHECK(std::count(found.out.begin(), found.out.end(), '\n') == 3);
 }
 
+TEST_CASE("the dry run of a hand-over reports unfinished jobs, and that of a mirror does not") {
+  Move move;
+  ShareConsumer worker = *move.log.NewShareConsumer({.group = "packers", .topics = {"orders"}});
+  ConsumerRecords jobs;
+  REQUIRE(worker.Poll(absl::ZeroDuration(), &jobs).ok());
+  REQUIRE(worker.Accept(jobs[0]).ok());
+  const ToolResult found = move.Run({"hand-over", "--dry-run"});
+  CHECK(found.exit_code == 1);
+  CHECK_THAT(found.out, Contains("queue packers has 9 unfinished jobs"));
+  CHECK(move.Run({"mirror", "--dry-run"}).exit_code == 0);
+}
+
 TEST_CASE("the CLI hands over a log only after its writer has closed it") {
   Move move;
   const ToolResult early = move.Run({"hand-over"});

@@ -40,8 +40,7 @@ absl::StatusOr<KafkaMirrorOptions> OptionsOf(const MirrorCommand& command) {
   return options;
 }
 
-absl::StatusOr<int> ListObstacles(Log& log, const KafkaMirrorOptions& options, Output* output) {
-  EVENTLOG_ASSIGN_OR_RETURN(const auto obstacles, KafkaMirror::FindObstacles(log, options));
+absl::StatusOr<int> ListObstacles(const std::vector<std::string>& obstacles, Output* output) {
   for (const std::string& obstacle : obstacles) {
     EVENTLOG_RETURN_IF_ERROR(output->Append(obstacle + "\n"));
   }
@@ -81,7 +80,10 @@ void ReportNew(std::vector<std::string> texts, std::vector<std::string>* reporte
 absl::StatusOr<int> RunMirror(const MirrorCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const KafkaMirrorOptions options, OptionsOf(command));
   EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenForCopies(command.directory, OpenMode::kReadOnly));
-  if (command.dry_run) return ListObstacles(log, options, output);
+  if (command.dry_run) {
+    EVENTLOG_ASSIGN_OR_RETURN(const auto obstacles, KafkaMirror::FindObstacles(log, options));
+    return ListObstacles(obstacles, output);
+  }
   StopOnSignals();
   EVENTLOG_ASSIGN_OR_RETURN(KafkaMirror mirror, KafkaMirror::Start(log, options));
   absl::Status caught_up = absl::UnavailableError("");
@@ -134,7 +136,12 @@ absl::StatusOr<int> RunHandOver(const HandOverCommand& command, Output* output) 
   }
   if (mirror.options.groups.empty()) mirror.options.groups = {"*"};
   EVENTLOG_ASSIGN_OR_RETURN(const KafkaMirrorOptions options, OptionsOf(mirror));
-  if (mirror.dry_run) return RunMirror(mirror, output);
+  if (mirror.dry_run) {
+    EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenForCopies(directory, OpenMode::kReadOnly));
+    EVENTLOG_ASSIGN_OR_RETURN(const auto obstacles,
+                              KafkaMirror::FindHandOverObstacles(log, options));
+    return ListObstacles(obstacles, output);
+  }
   mirror.until_end = true;
   EVENTLOG_ASSIGN_OR_RETURN(const int copied, RunMirror(mirror, output));
   if (copied != kExitGood) return copied;
