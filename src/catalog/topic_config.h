@@ -58,6 +58,9 @@ absl::StatusOr<TopicConfig> ConfigFromOptions(const TopicOptions& options);
 // Returns a copy of `stored` in which the fields that are set in `asked` are overridden. Validates
 // the result like ConfigFromOptions. The number of partitions can only grow.
 absl::StatusOr<TopicConfig> AlteredConfig(const TopicConfig& stored, const TopicOptions& asked);
+// Checks a change for a topic that has records. Fails with InvalidArgument (kInvalidOption) if it
+// adds partitions to a compacted topic.
+absl::Status CheckKeysStay(const TopicConfig& stored, const TopicConfig& altered);
 
 // Checks that every field set in `asked` has the stored value. Otherwise fails with
 // FailedPrecondition (kConfigMismatch) and a message that names each differing field with both

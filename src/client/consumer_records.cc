@@ -43,6 +43,7 @@ void ConsumerRecords::Clear() {
   if (pins_ != nullptr) pins_->Clear();
   revoked_.clear();
   caught_up_ = false;
+  held_back_ = false;
 }
 
 namespace internal {

@@ -1,7 +1,6 @@
 #include "client/fetcher.h"
 
 #include <algorithm>
-#include <limits>
 
 #include "base/callback_scope.h"
 #include "base/error.h"
@@ -73,9 +72,10 @@ bool PartitionFetcher::has_updates() const {
 
 bool PartitionFetcher::IsHidden(const BatchHeader& header) const {
   if ((header.attributes & (kTransactional | kControlBatch)) == 0) return false;
-  return (header.attributes & kControlBatch) != 0 ||
-         (isolation_level_ == IsolationLevel::kReadCommitted &&
-          partition()->transactions().IsAborted(header));
+  if ((header.attributes & kControlBatch) != 0) return true;
+  const Transactions& transactions = partition()->transactions();
+  if (skips_uncommitted_) return transactions.IsOpen(header) || transactions.IsAborted(header);
+  return isolation_level_ == IsolationLevel::kReadCommitted && transactions.IsAborted(header);
 }
 
 absl::StatusOr<bool> PartitionFetcher::Fetch(const FetchLimits& limits,
@@ -83,11 +83,6 @@ absl::StatusOr<bool> PartitionFetcher::Fetch(const FetchLimits& limits,
   EVENTLOG_RETURN_IF_ERROR(topic()->CheckNotDeleted());
   EVENTLOG_RETURN_IF_ERROR(CheckPosition());
   if (caught_up()) return false;
-  // For read_committed, load the last stable offset before reading any batches. Every transaction
-  // below that offset is then already known to be committed or aborted.
-  const int64_t no_end = std::numeric_limits<int64_t>::max();
-  const bool only_committed = isolation_level_ == IsolationLevel::kReadCommitted;
-  const int64_t until = std::min(until_.value_or(no_end), only_committed ? visible_end() : no_end);
   // Deliver the buffered batches first, because reading may block or fail. They must not outlive a
   // deletion or an erasure of their records.
   if (*position_ < partition()->log_start_offset() ||
@@ -95,6 +90,8 @@ absl::StatusOr<bool> PartitionFetcher::Fetch(const FetchLimits& limits,
     DropBatches();
   }
   if (batches_.empty()) EVENTLOG_RETURN_IF_ERROR(FillBatches(limits.fetch_bytes));
+  // Every transaction below the limit is already known to be committed or aborted.
+  const int64_t until = std::min(until_.value_or(INT64_MAX), limit());
   const int64_t before = *position_;
   FetchLimits left = limits;
   absl::Status status;

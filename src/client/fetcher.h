@@ -6,6 +6,7 @@
 // has been truncated.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -44,6 +45,9 @@ class PartitionFetcher : public PartitionOffsets {
   using PartitionOffsets::PartitionOffsets;
 
   void SetIsolationLevel(IsolationLevel level) { isolation_level_ = level; }
+  // Skips the records of open and aborted transactions, but does not stop at an open one. For
+  // listings, which need no order.
+  void SkipUncommitted() { skips_uncommitted_ = true; }
 
   // Like PartitionOffsets::Resolve, but a read_committed consumer does not see open transactions.
   absl::StatusOr<int64_t> Resolve(const OffsetSpec& spec) const {
@@ -60,8 +64,14 @@ class PartitionFetcher : public PartitionOffsets {
   void SetPaused(bool paused) { paused_ = paused; }
   bool paused() const { return paused_; }
 
-  // The offset at which reading ends: the SetUntil offset, or else the end of the visible records.
-  int64_t end() const { return until_.value_or(visible_end()); }
+  // The offset at which reading ends: the SetUntil offset, or else the high watermark. An open
+  // transaction may lower it.
+  int64_t end() const { return until_.has_value() ? std::min(*until_, limit()) : visible_end(); }
+  // Whether an open transaction keeps the position from advancing.
+  bool is_held_back() const {
+    return position_.has_value() && *position_ >= limit() &&
+           *position_ < until_.value_or(partition()->high_watermark());
+  }
   bool caught_up() const { return position_.has_value() && *position_ >= end(); }
   // Whether Fetch would deliver a record, advance the position or fail. Does not block.
   bool has_updates() const;
@@ -83,7 +93,13 @@ class PartitionFetcher : public PartitionOffsets {
     return isolation_level_ == IsolationLevel::kReadCommitted ? partition()->last_stable_offset()
                                                               : partition()->high_watermark();
   }
-  // Whether the batch holds transaction markers, or aborted records that this consumer must not
+  // The offset from which an open transaction hides the records, or else INT64_MAX. It accounts for
+  // every batch that was read before the call.
+  int64_t limit() const {
+    if (isolation_level_ != IsolationLevel::kReadCommitted) return INT64_MAX;
+    return std::max(partition()->transactions().first_open(), partition()->log_start_offset());
+  }
+  // Whether the batch holds transaction markers, or uncommitted records that this reader must not
   // see.
   bool IsHidden(const BatchHeader& header) const;
   absl::Status CheckPosition();
@@ -98,6 +114,7 @@ class PartitionFetcher : public PartitionOffsets {
   int32_t position_epoch_ = -1;
   std::optional<int64_t> until_;
   IsolationLevel isolation_level_ = IsolationLevel::kReadUncommitted;
+  bool skips_uncommitted_ = false;
   bool paused_ = false;
   FetchCursor cursor_;
   int64_t fetch_bytes_ = kFirstFetchBytes;  // size of the next read

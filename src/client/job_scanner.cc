@@ -35,7 +35,7 @@ absl::Status JobScanner::Refresh() {
   }
   EVENTLOG_RETURN_IF_ERROR(topic_->CheckNotDeleted());
   EVENTLOG_RETURN_IF_ERROR(topic_->FindPartition(partition_).status());
-  if (!fetcher_.has_value()) fetcher_.emplace(topic_, partition_);
+  if (!fetcher_.has_value()) fetcher_.emplace(topic_, partition_).SkipUncommitted();
   return absl::OkStatus();
 }
 

@@ -68,6 +68,7 @@ struct ConsumerRecordsAccess {
   static void SetRevoked(ConsumerRecords* to, std::vector<TopicPartition> revoked) {
     to->revoked_ = std::move(revoked);
   }
+  static void SetHeldBack(ConsumerRecords* to, bool held_back) { to->held_back_ = held_back; }
   // Groups the records by partition. ConsumerRecords::partitions() is valid only afterwards.
   static void Finish(ConsumerRecords* to, bool caught_up);
   // Like Finish, for a key's history, which can leave a partition and return to it.

@@ -73,8 +73,9 @@ absl::Status ShareAcquirer::TakeOffers(Taking* taking) {
     }
     const absl::StatusOr<bool> taken = TakeOffer(*offer, taking);
     if (ReasonOf(taken.status()) == ErrorReason::kBelowLogStart) continue;  // deleted by retention
-    if (!taken.ok() && !offer->is_untouched) {
-      // Postpone an unreadable record, so that it does not block the others.
+    if (!offer->is_untouched && (!taken.ok() || offer->begin >= taking->reader->end())) {
+      // Postpone an unreadable record, so that it does not block the others. That includes one
+      // behind an open transaction, which a read_uncommitted member of the group has released.
       MutexLock lock(&queue->mutex);
       queue->records.Postpone(offer->begin, now_, retries_);
     }

@@ -14,6 +14,7 @@
 #include "absl/time/time.h"
 #include "base/mutex.h"
 #include "client/fetcher.h"
+#include "client/held_back_notice.h"
 #include "client/poll_wait.h"
 #include "client/record_pins.h"
 #include "client/share_acquirer.h"
@@ -103,6 +104,8 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   absl::Status TakeFrom(ShareSource* source, const ShareWorker& worker, const LogMoment& now,
                         ShareBudget* room, ConsumerRecords* to);
   absl::Status TakeFromOwner(ConsumerRecords* to);
+  // Reports the open transactions that hide jobs from an empty poll.
+  void NoteHeldBack(const Sources& sources, ConsumerRecords* records);
   absl::Status AddJobs(absl::Span<const GuestJob> jobs, ConsumerRecords* to);
   std::vector<WaitSet*> WaitSets(const Sources& sources);
   void UpdateReadiness() EVENTLOG_LOCKS(readiness_mutex_) EVENTLOG_LOCKS(sources_mutex_);
@@ -122,6 +125,7 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   std::atomic<bool> closed_{false};
   std::atomic<bool> holds_jobs_{false};
   std::atomic<std::size_t> next_{0};  // the partition that the next poll reads first
+  HeldBackNotice held_back_;
   Mutex waiters_mutex_;
   WaitSet waiters_{&waiters_mutex_};  // notified when closed_ is set
 

@@ -20,4 +20,6 @@ target_sources(eventlog_cold PRIVATE
   queues/job_outcomes.cc queues/queues_jobs.cc
   storage/destroy.cc storage/locked_directory.cc storage/log_loader.cc storage/log_storage.cc
   storage/recovery.cc
-  topics/checkpointed_topic.cc topics/topic_manager.cc)
+  topics/checkpointed_topic.cc topics/topic_manager.cc
+  transactions/transaction_expiry.cc transactions/transaction_log.cc
+  transactions/transactional_id.cc)

@@ -74,7 +74,8 @@ class ClusterLog {
   virtual ~ClusterLog() = default;
   virtual absl::StatusOr<Topic> OpenTopic(std::string_view name, const TopicOptions& options,
                                           bool must_be_new) = 0;
-  virtual absl::Status AlterTopic(std::string_view name, const TopicOptions& options) = 0;
+  virtual absl::Status AlterTopic(std::string_view name, const TopicOptions& options,
+                                  const AlterTopicOptions& how) = 0;
   virtual absl::Status DeleteTopic(std::string_view name) = 0;
   virtual absl::StatusOr<TopicDescription> DescribeTopic(std::string_view name) = 0;
   virtual absl::StatusOr<std::vector<std::string>> ListTopics() = 0;

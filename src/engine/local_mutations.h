@@ -58,8 +58,9 @@ class LocalMutations {
                                                         bool must_be_new) const {
     return environment_.topic_manager->OpenTopic(name, options, must_be_new);
   }
-  absl::Status AlterTopic(std::string_view name, const TopicOptions& options) const {
-    return environment_.topic_manager->AlterTopic(name, options);
+  absl::Status AlterTopic(std::string_view name, const TopicOptions& options,
+                          const AlterTopicOptions& how) const {
+    return environment_.topic_manager->AlterTopic(name, options, how);
   }
   absl::Status DeleteTopic(std::string_view name) const {
     return environment_.topic_manager->DeleteTopic(name);

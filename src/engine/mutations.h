@@ -60,7 +60,8 @@ class Mutations {
   virtual absl::StatusOr<std::shared_ptr<TopicState>> OpenTopic(std::string_view name,
                                                                 const TopicOptions& options,
                                                                 bool must_be_new) = 0;
-  virtual absl::Status AlterTopic(std::string_view name, const TopicOptions& options) = 0;
+  virtual absl::Status AlterTopic(std::string_view name, const TopicOptions& options,
+                                  const AlterTopicOptions& how) = 0;
   virtual absl::Status DeleteTopic(std::string_view name) = 0;
   virtual absl::Status DeleteRecords(const TopicState& topic, int32_t partition,
                                      int64_t offset) = 0;

@@ -73,6 +73,13 @@ bool PartitionTransactions::IsAborted(const BatchHeader& header) const {
   });
 }
 
+bool PartitionTransactions::IsOpen(const BatchHeader& header) const {
+  if ((header.attributes & kTransactional) == 0) return false;
+  return std::any_of(open.begin(), open.end(), [&header](const auto& each) {
+    return each.producer_id == header.writer.producer_id && each.first_offset <= header.base_offset;
+  });
+}
+
 void PartitionTransactions::ForgetBelow(int64_t log_start) {
   const auto kept = std::find_if(aborted.begin(), aborted.end(), [log_start](const auto& each) {
     return each.last_offset >= log_start;

@@ -62,6 +62,8 @@ struct PartitionTransactions {
   std::vector<AbortedTransaction> AbortedIn(int64_t begin, int64_t end) const;
   // Whether the batch belongs to an aborted transaction.
   bool IsAborted(const BatchHeader& header) const;
+  // Whether the batch belongs to an open transaction.
+  bool IsOpen(const BatchHeader& header) const;
   // Drops the aborted transactions that end below a new log start offset.
   void ForgetBelow(int64_t log_start);
 
@@ -74,7 +76,7 @@ absl::StatusOr<PartitionTransactions> DecodePartitionTransactions(std::string_vi
 
 // The internal topic that stores the state of each transactional id. Once a transaction is decided
 // (commit or abort), its record value lists the transaction's end offset in each partition.
-// kafka/transactions/transactional_id.cc defines the other fields of the value.
+// engine/transactions/transactional_id.cc defines the other fields of the value.
 inline constexpr std::string_view kTransactionStateTopic = "__transaction_state";
 inline constexpr uint16_t kTransactionalIdVersion = 2;
 struct TransactionEnd {
@@ -88,6 +90,7 @@ struct TransactionEnd {
 // reader->ok() is false afterwards.
 std::vector<TransactionEnd> ReadTransactionEnds(ByteReader* reader, uint16_t version);
 
+inline constexpr int32_t kCoordinatorEpoch = 0;  // constant, because there is only one coordinator
 // Returns the encoded record of a commit or abort marker, to be used as the body of a control
 // batch. `coordinator_epoch` is stored only because Kafka clients expect it.
 std::string EncodeMarker(bool commits, int32_t coordinator_epoch);

@@ -52,6 +52,12 @@ class Transactions {
     MutexLock lock(&mutex_);
     return state_.IsAborted(header);
   }
+  // Call it before IsAborted. In the other order, a concurrent abort would look like a commit.
+  bool IsOpen(const BatchHeader& header) const {
+    if ((header.attributes & kTransactional) == 0) return false;
+    MutexLock lock(&mutex_);
+    return state_.IsOpen(header);
+  }
 
  private:
   void Publish() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {

@@ -1,5 +1,6 @@
 #include "consumer.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -49,7 +50,11 @@ class Reader {
     if (!last_.empty() && !last_.is(batch)) return last_;
     ConsumerRecords records;
     do {
-      Run([&] { return consumer_.Poll(absl::ZeroDuration(), &records); });
+      Run([&] {
+        absl::Status polled = consumer_.Poll(absl::ZeroDuration(), &records);
+        if (polled.ok() && !log_id_.empty()) TrackSkipped(records);
+        return polled;
+      });
     } while (records.empty() && !records.caught_up());
     last_ = ToList(records, log_id_, consumer_.GroupMetadata());
     return last_;
@@ -115,9 +120,27 @@ class Reader {
   }
 
  private:
+  // Transaction markers and aborted records after the last record would remain as lag, because only
+  // records are committed. An empty poll means that all records are done, so it commits the rest.
+  void TrackSkipped(const ConsumerRecords& records) {
+    const auto is_past = [this](const TopicPartitionOffset& next) {
+      return consumer_.Position({next.topic, next.partition}).value_or(0) > next.offset;
+    };
+    if (!records.empty() && !skips_offsets_) {
+      const std::vector<TopicPartitionOffset> next = records.NextOffsets();
+      skips_offsets_ = std::any_of(next.begin(), next.end(), is_past);
+    } else if (records.empty() && skips_offsets_) {
+      const auto done = consumer_.Committed();
+      if (done.ok() && std::any_of(done->begin(), done->end(), is_past)) {
+        consumer_.Commit().IgnoreError();  // the next empty poll retries
+      }
+    }
+  }
+
   const std::string log_id_;
   Consumer consumer_;
-  nb::list last_;  // the last result of Poll
+  nb::list last_;               // the last result of Poll
+  bool skips_offsets_ = false;  // a position has been ahead of the last record
   int ready_fd_ = -1;
 };
 

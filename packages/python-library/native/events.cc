@@ -18,6 +18,7 @@ int LevelOf(LogEvent::Kind kind) {
     case LogEvent::Kind::kOwnerSilent:
     case LogEvent::Kind::kErasureIncomplete:
     case LogEvent::Kind::kRetentionHeld:
+    case LogEvent::Kind::kHeldBack:
       return kWarning;
     default:
       return kError;

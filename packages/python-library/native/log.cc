@@ -87,16 +87,19 @@ nb::tuple TopicSettings(OpenLog& open, const std::string& name) {
                         options.durability == Durability::kProcess);
 }
 
-// Returns up to `limit` records of a partition from `offset` on. Empty at the end.
+// Returns up to `limit` records of a partition from `offset` on. Empty at the end. It finds
+// records whose offset is known, so it does not stop at an open transaction.
 nb::list Fetch(OpenLog& open, const std::string& topic, int32_t partition, int64_t offset,
                int32_t limit) {
   ConsumerRecords records;
   Run([&]() -> absl::Status {
-    EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer,
-                              open.log.NewConsumer({.assignment = {{topic, partition}},
-                                                    .from = OffsetSpec::At(offset),
-                                                    .auto_offset_reset = AutoOffsetReset::kEarliest,
-                                                    .max_poll_records = limit}));
+    EVENTLOG_ASSIGN_OR_RETURN(
+        Consumer consumer,
+        open.log.NewConsumer({.assignment = {{topic, partition}},
+                              .from = OffsetSpec::At(offset),
+                              .auto_offset_reset = AutoOffsetReset::kEarliest,
+                              .max_poll_records = limit,
+                              .isolation_level = IsolationLevel::kReadUncommitted}));
     do {
       EVENTLOG_RETURN_IF_ERROR(consumer.Poll(absl::ZeroDuration(), &records));
     } while (records.empty() && !records.caught_up());
@@ -147,9 +150,9 @@ void BindLog(nb::module_& module) {
           },
           nb::keep_alive<0, 1>())
       .def("alter_topic",
-           [](OpenLog& open, Name name, int32_t partitions, const Configs& configs) {
+           [](OpenLog& open, Name name, int32_t partitions, const Configs& configs, bool force) {
              const TopicOptions options = {.partitions = partitions, .configs = configs};
-             Run([&] { return open.log.AlterTopic(name, options); });
+             Run([&] { return open.log.AlterTopic(name, options, {.force = force}); });
            })
       .def("delete_topic",
            [](OpenLog& open, Name name) { Run([&] { return open.log.DeleteTopic(name); }); })

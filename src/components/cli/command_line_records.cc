@@ -101,8 +101,8 @@ void AddConsume(CLI::App* app, Action* action) {
       ->type_name("N");
   sub->add_flag("--follow", command.follow, "Keep waiting for new records until SIGINT or SIGTERM");
   AddWord(sub, "--isolation-level", &command.isolation_level,
-          "read_committed omits the records of open and aborted transactions (default: "
-          "read_uncommitted)",
+          "read_uncommitted includes the records of open and aborted transactions (default: "
+          "read_committed)",
           {{"read_uncommitted", IsolationLevel::kReadUncommitted},
            {"read_committed", IsolationLevel::kReadCommitted}});
   sub->add_option("--group", command.group,

@@ -68,6 +68,9 @@ void AddTopicCommands(CLI::App* app, Action* action) {
   AddName(alter, &command);
   AddPartitions(alter, &command, "New total number of partitions; cannot be reduced");
   AddConfigs(alter, &command.configs);
+  alter->add_flag("--force", command.force,
+                  "Add partitions even to a compacted topic with records, although a replay may "
+                  "then end with old values and deleted keys");
   CLI::App* list = AddLogCommand(topic, "list", "List all topics",
                                  "Works while another process has the log open.\n"
                                  "Example:\n  eventlog topic list shop",

@@ -21,6 +21,7 @@ struct TopicCommand {
   std::string name = {};  // The topic name. If it is empty, `topic describe` shows all topics.
   int32_t partitions = 0;
   std::vector<std::string> configs = {};  // topic configs, each as "key=value"
+  bool force = false;                     // see AlterTopicOptions
   bool json = false;                      // whether `list` and `describe` print JSON
 };
 absl::StatusOr<int> RunTopicCreate(const TopicCommand& command, Output* output);
@@ -168,7 +169,7 @@ struct ConsumeCommand {
   std::vector<std::string> headers = {};
   std::optional<int64_t> max_records = {};
   bool follow = false;
-  IsolationLevel isolation_level = IsolationLevel::kReadUncommitted;
+  IsolationLevel isolation_level = IsolationLevel::kReadCommitted;
   std::string group = {};
   std::string format = "%s\\n";
 };

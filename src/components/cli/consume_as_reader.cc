@@ -107,15 +107,16 @@ class Reader {
         const auto marks = handle->GetWatermarks(number);
         if (skips_missing && IsMissing(marks.status())) continue;
         EVENTLOG_RETURN_IF_ERROR(marks);
-        const bool only_committed = command_.isolation_level == IsolationLevel::kReadCommitted;
-        ranges.push_back(
-            {.topic_id = topic.topic_id,
-             .next = {topic.name, number, marks->log_start_offset},
-             .until = only_committed ? marks->last_stable_offset : marks->high_watermark,
-             // Use the key index only if the topic is not compacted, because a compacted topic may
-             // have the same key in several partitions.
-             .has_key_index = topic.options.key_index == true && !only_committed &&
-                              topic.options.cleanup_policy == CleanupPolicy::kDelete});
+        // The key index finds only committed records, and does not stop at every open transaction.
+        const bool is_all_committed = command_.isolation_level == IsolationLevel::kReadCommitted &&
+                                      marks->last_stable_offset == marks->high_watermark;
+        ranges.push_back({.topic_id = topic.topic_id,
+                          .next = {topic.name, number, marks->log_start_offset},
+                          .until = marks->high_watermark,
+                          // Use the key index only if the topic is not compacted, because a
+                          // compacted topic may have the same key in several partitions.
+                          .has_key_index = topic.options.key_index == true && is_all_committed &&
+                                           topic.options.cleanup_policy == CleanupPolicy::kDelete});
       }
     }
     return ranges;
@@ -165,6 +166,7 @@ class Reader {
       }
       EVENTLOG_ASSIGN_OR_RETURN(const int64_t position, consumer_.Position(range->partition()));
       range->next.offset = std::min(position, range->until);
+      if (records.held_back()) break;  // the log's observer has printed a note
     }
     return absl::OkStatus();
   }

@@ -13,7 +13,9 @@ absl::StatusOr<std::vector<TopicPartitionOffset>> LookUpOffsets(Log* log, const 
                                                                 const OffsetArg& place) {
   const auto description = log->DescribeTopic(topic);
   EVENTLOG_RETURN_IF_ERROR(WithNearestTopic(description.status(), {topic}, *log));
-  EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer, log->NewConsumer({}));
+  // For an administrator, the end is the high watermark.
+  EVENTLOG_ASSIGN_OR_RETURN(
+      Consumer consumer, log->NewConsumer({.isolation_level = IsolationLevel::kReadUncommitted}));
   const int32_t first = partition.value_or(0);
   const int32_t end =
       partition.has_value() ? first + 1 : static_cast<int32_t>(description->partitions.size());

@@ -45,10 +45,19 @@ absl::StatusOr<Log> OpenSharedIfPossible(const LogOptions& options) {
   return may_have_owner ? std::move(shared) : std::move(exclusive);
 }
 
+// Returns `observer`, extended to print why the output of a command stops early.
+Observer NotingHeldBack(Observer observer) {
+  return [observer = std::move(observer)](const LogEvent& event) {
+    if (event.kind == LogEvent::Kind::kHeldBack) Note(std::string(event.message));
+    if (observer) observer(event);
+  };
+}
+
 }  // namespace
 
 absl::StatusOr<Log> OpenLog(LogOptions options, LogAccess log_access) {
   options.lock_timeout = absl::Milliseconds(500);
+  options.observer = NotingHeldBack(std::move(options.observer));
   EVENTLOG_RETURN_IF_ERROR(CheckMayCreate(options));
   EVENTLOG_ASSIGN_OR_RETURN(Log log, log_access == LogAccess::kShared
                                          ? OpenSharedIfPossible(options)
@@ -99,7 +108,7 @@ absl::StatusOr<Log> OpenToRead(const std::string& directory, bool follows) {
   return Log::Open({.directory = directory,
                     .open_mode = OpenMode::kReadOnly,
                     .background_thread = follows,
-                    .observer = note_file_error});
+                    .observer = NotingHeldBack(note_file_error)});
 }
 
 absl::StatusOr<Log> OpenForCopies(const std::string& directory, OpenMode mode) {

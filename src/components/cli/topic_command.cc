@@ -114,8 +114,8 @@ absl::StatusOr<int> RunTopicAlter(const TopicCommand& command, Output*) {
     return absl::InvalidArgumentError("nothing to alter; specify --config or --partitions");
   }
   EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenExistingLog(command.directory));
-  EVENTLOG_RETURN_IF_ERROR(
-      WithNearestTopic(log.AlterTopic(command.name, options), {command.name}, log));
+  EVENTLOG_RETURN_IF_ERROR(WithNearestTopic(
+      log.AlterTopic(command.name, options, {.force = command.force}), {command.name}, log));
   EVENTLOG_RETURN_IF_ERROR(log.Close());
   return kExitGood;
 }

@@ -65,15 +65,13 @@ Configs KafkaConsumer::OwnConfigs() const {
   const char* reset = "error";
   if (options_.auto_offset_reset == AutoOffsetReset::kEarliest) reset = "earliest";
   if (options_.auto_offset_reset == AutoOffsetReset::kLatest) reset = "latest";
-  Configs configs = {
-      // librdkafka requires a group ID even if the consumer never commits.
-      {"group.id", has_group() ? options_.group : "eventlog-" + session_->name()},
-      {"enable.auto.commit", "false"},
-      {"enable.auto.offset.store", "false"},
-      {"enable.partition.eof", "true"},
-      // Log::Write uses a Kafka transaction, and consumers must see all of it or nothing.
-      {"isolation.level", "read_committed"},
-      {"auto.offset.reset", reset}};
+  Configs configs = {// librdkafka requires a group ID even if the consumer never commits.
+                     {"group.id", has_group() ? options_.group : "eventlog-" + session_->name()},
+                     {"enable.auto.commit", "false"},
+                     {"enable.auto.offset.store", "false"},
+                     {"enable.partition.eof", "true"},
+                     {"isolation.level", reads_committed() ? "read_committed" : "read_uncommitted"},
+                     {"auto.offset.reset", reset}};
   if (is_member()) configs.emplace_back("group.instance.id", instance_);
   return configs;
 }
@@ -299,7 +297,23 @@ void KafkaConsumer::Deliver(ConsumerRecords* records) {
   for (auto& [partition, state] : assigned_) {
     if (state.end.has_value()) state.position = std::max(*state.end, state.position.value_or(0));
   }
+  internal::ConsumerRecordsAccess::SetHeldBack(records, is_held_back());
   internal::ConsumerRecordsAccess::Finish(records, caught_up());
+}
+
+// librdkafka reports the end of a partition at its last stable offset, and caches the high
+// watermark of the last fetch.
+bool KafkaConsumer::is_held_back() const {
+  return reads_committed() &&
+         std::any_of(assigned_.begin(), assigned_.end(), [this](const auto& entry) {
+           const PartitionState& state = entry.second;
+           if (state.paused || !state.end.has_value() || state.end == state.until) return false;
+           int64_t low = 0;
+           int64_t high = 0;
+           rd_kafka_get_watermark_offsets(client_->get(), entry.first.topic.c_str(),
+                                          entry.first.partition, &low, &high);
+           return *state.end < high;
+         });
 }
 
 bool KafkaConsumer::caught_up() const {

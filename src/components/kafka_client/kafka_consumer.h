@@ -117,6 +117,10 @@ class KafkaConsumer final : public internal::ClusterConsumer {
   void Deliver(ConsumerRecords* records);
   absl::Status CheckClusterReachable();
   bool caught_up() const;
+  bool reads_committed() const {
+    return options_.isolation_level == IsolationLevel::kReadCommitted;
+  }
+  bool is_held_back() const;
   bool has_stopped_partition() const;
   void UpdateReadiness();
 

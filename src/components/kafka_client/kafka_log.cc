@@ -50,11 +50,12 @@ absl::StatusOr<Topic> KafkaLog::OpenTopic(std::string_view name, const TopicOpti
       topic, std::make_shared<KafkaTopic>(session_, sender, topic, remote)));
 }
 
-absl::Status KafkaLog::AlterTopic(std::string_view name, const TopicOptions& options) {
+absl::Status KafkaLog::AlterTopic(std::string_view name, const TopicOptions& options,
+                                  const AlterTopicOptions& how) {
   const SessionCall call(session_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_RETURN_IF_ERROR(internal::CheckUserTopicName(name));
-  return AlterRemoteTopic(session_->client(), std::string(name), options);
+  return AlterRemoteTopic(session_->client(), std::string(name), options, how);
 }
 
 absl::Status KafkaLog::DeleteTopic(std::string_view name) {

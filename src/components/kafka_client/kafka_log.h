@@ -19,7 +19,8 @@ class KafkaLog final : public internal::ClusterLog {
 
   absl::StatusOr<Topic> OpenTopic(std::string_view name, const TopicOptions& options,
                                   bool must_be_new) override;
-  absl::Status AlterTopic(std::string_view name, const TopicOptions& options) override;
+  absl::Status AlterTopic(std::string_view name, const TopicOptions& options,
+                          const AlterTopicOptions& how) override;
   absl::Status DeleteTopic(std::string_view name) override;
   absl::StatusOr<TopicDescription> DescribeTopic(std::string_view name) override;
   absl::StatusOr<std::vector<std::string>> ListTopics() override;

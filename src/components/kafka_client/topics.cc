@@ -215,11 +215,17 @@ absl::StatusOr<RemoteTopic> OpenRemoteTopic(const Client& client, const std::str
 }
 
 absl::Status AlterRemoteTopic(const Client& client, const std::string& name,
-                              const TopicOptions& options) {
+                              const TopicOptions& options, const AlterTopicOptions& how) {
   EVENTLOG_RETURN_IF_ERROR(CheckKafkaSupports(options));
   EVENTLOG_ASSIGN_OR_RETURN(const RemoteTopic remote, DescribeRemoteTopic(client, name));
   EVENTLOG_ASSIGN_OR_RETURN(const TopicConfig altered,
                             internal::AlteredConfig(remote.config, options));
+  const absl::Status stay = internal::CheckKeysStay(remote.config, altered);
+  for (int32_t i = 0; !how.force && !stay.ok() && i < remote.config.partitions; ++i) {
+    EVENTLOG_ASSIGN_OR_RETURN(const Watermarks ends, WatermarksOf(client, {name, i}));
+    if (ends.high_watermark > ends.log_start_offset)
+      return internal::Annotate(stay, "topic " + name);
+  }
   if (altered.partitions != remote.config.partitions) {
     EVENTLOG_RETURN_IF_ERROR(AddPartitions(client, name, altered.partitions));
     AwaitChange(client, [&] {

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "catalog/topic_config.h"
+#include "eventlog/log.h"
 #include "eventlog/options.h"
 #include "eventlog/record.h"
 #include "eventlog/topic.h"
@@ -29,7 +30,7 @@ absl::StatusOr<RemoteTopic> OpenRemoteTopic(const Client& client, const std::str
 // Fails with NotFound (kUnknownTopic) if the topic does not exist.
 absl::StatusOr<RemoteTopic> DescribeRemoteTopic(const Client& client, const std::string& name);
 absl::Status AlterRemoteTopic(const Client& client, const std::string& name,
-                              const TopicOptions& options);
+                              const TopicOptions& options, const AlterTopicOptions& how);
 absl::Status DeleteRemoteTopic(const Client& client, const std::string& name);
 absl::Status DeleteRemoteRecords(const Client& client, const TopicPartition& partition,
                                  int64_t offset);

@@ -153,6 +153,12 @@ absl::Status Expectations::Check(const Version& version, const KeySearch& search
   EVENTLOG_ASSIGN_OR_RETURN(const std::optional<KeySearch::Found> newest,
                             search.FindNewest(conditions));
   const int64_t actual = newest.has_value() ? newest->record.offset() : kNoValue;
+  if (search.open_in() != nullptr) {  // its commit would change the version retroactively
+    return Conflict(*search.open_in(),
+                    "an open transaction of a Kafka client has written the key; retry after it "
+                    "has ended",
+                    actual, version.element);
+  }
   if (newest.has_value() && actual == version.expected) return search.CheckVersionIsUnique(*newest);
   const bool is_met = newest.has_value()
                           ? version.expected == kNoValue && newest->record.is_tombstone()

@@ -104,8 +104,10 @@ void KeySearch::AddPartitionsWithMisplacedRecords() {
   }
   for (int32_t partition = 0; partition < count_; ++partition) {
     if (is_source[static_cast<std::size_t>(partition)]) continue;
-    const auto newest = LookupIn(partition).FindNewest();
-    if (!newest.ok() || newest->has_value() || !topic_.partition(partition)->CheckReadable().ok()) {
+    KeyLookup lookup = LookupIn(partition);
+    const auto newest = lookup.FindNewest();
+    if (!newest.ok() || newest->has_value() || lookup.met_open() ||
+        !topic_.partition(partition)->CheckReadable().ok()) {
       sources_.push_back({partition, 0});
     }
   }
@@ -137,6 +139,14 @@ KeyLookup KeySearch::LookupIn(int32_t partition) const {
   return {topic_.partition(partition).get(), key_};
 }
 
+absl::Status KeySearch::VisitIn(int32_t partition, int64_t from,
+                                absl::FunctionRef<void(const KeyedRecord&)> visit) const {
+  KeyLookup lookup = LookupIn(partition);
+  EVENTLOG_RETURN_IF_ERROR(lookup.VisitAll(from, visit));
+  if (lookup.met_open()) open_in_ = topic_.partition(partition).get();
+  return absl::OkStatus();
+}
+
 absl::Status KeySearch::AwaitAppended() const {
   for (const Source& source : sources_) {
     EVENTLOG_RETURN_IF_ERROR(AwaitKey(topic_.engine()->journal(),
@@ -155,6 +165,7 @@ absl::StatusOr<KeySearch::FoundList> KeySearch::FindNewestOfEach(
     KeyLookup lookup(partition, key_);
     EVENTLOG_ASSIGN_OR_RETURN(std::optional<KeyedRecord> newest, lookup.FindNewest());
     if (newest.has_value()) found.push_back({source.partition, *std::move(newest)});
+    if (lookup.met_open()) open_in_ = partition;
     if (unchanged == nullptr) continue;
     unchanged->push_back({.partition = partition,
                           .unchanged_from = lookup.seen_end(),
@@ -281,7 +292,7 @@ absl::StatusOr<std::vector<KeySearch::Found>> KeySearch::MergeHistories(
   std::vector<std::vector<Found>> histories;
   for (const Found& each : newest) {
     std::vector<Found>& history = histories.emplace_back();
-    EVENTLOG_RETURN_IF_ERROR(LookupIn(each.partition).VisitAll(0, [&](const KeyedRecord& record) {
+    EVENTLOG_RETURN_IF_ERROR(VisitIn(each.partition, 0, [&](const KeyedRecord& record) {
       history.push_back({each.partition, record});
     }));
   }
@@ -337,8 +348,7 @@ absl::Status KeySearch::VisitStored(
   if (newest.size() <= 1) {
     const int32_t partition = newest.empty() ? home() : newest.front().partition;
     if (!newest.empty()) EVENTLOG_RETURN_IF_ERROR(CheckFromIsIn(partition, from));
-    return LookupIn(partition).VisitAll(
-        from, [&](const KeyedRecord& record) { visit(partition, record); });
+    return VisitIn(partition, from, [&](const KeyedRecord& record) { visit(partition, record); });
   }
   EVENTLOG_ASSIGN_OR_RETURN(const std::vector<Found> merged, MergeHistories(newest));
   auto next = merged.rbegin();
@@ -361,8 +371,9 @@ bool KeySearch::MayHaveValueOutside(int32_t partition) const {
   if (FindSource(partition) == nullptr) return false;
   return std::any_of(sources_.begin(), sources_.end(), [&](const Source& source) {
     if (source.partition == partition) return false;
-    const auto newest = LookupIn(source.partition).FindNewest();
-    return !newest.ok() || (newest->has_value() && !(*newest)->is_tombstone());
+    KeyLookup lookup = LookupIn(source.partition);
+    const auto newest = lookup.FindNewest();
+    return !newest.ok() || lookup.met_open() || (newest->has_value() && !(*newest)->is_tombstone());
   });
 }
 

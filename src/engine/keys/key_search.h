@@ -83,6 +83,9 @@ class KeySearch {
   // have the offset `from` - 1.
   absl::Status VisitAll(int64_t from,
                         absl::FunctionRef<void(int32_t, const KeyedRecord&)> visit) const;
+  // The partition in which FindNewest or VisitAll has met a record of the key in an open
+  // transaction, or null.
+  const Partition* open_in() const { return open_in_; }
   // Whether a partition other than `partition` has a value of the key, or cannot be read.
   bool MayHaveValueOutside(int32_t partition) const;
 
@@ -102,6 +105,8 @@ class KeySearch {
   // growth history, that is assumed for every partition except home().
   bool IsMisplaced(int32_t partition) const;
   KeyLookup LookupIn(int32_t partition) const;
+  absl::Status VisitIn(int32_t partition, int64_t from,
+                       absl::FunctionRef<void(const KeyedRecord&)> visit) const;
   absl::StatusOr<FoundList> FindNewestOfEach(std::vector<AppendCondition>* unchanged) const;
   // Whether this record must be ignored as stale, because newer records of the key may have been
   // deleted from another partition.
@@ -125,6 +130,7 @@ class KeySearch {
   const std::string_view key_;
   const int32_t count_;                     // partition count when the search began
   absl::InlinedVector<Source, 4> sources_;  // by descending max_count
+  mutable const Partition* open_in_ = nullptr;
 };
 
 }  // namespace eventlog::inline v1::internal

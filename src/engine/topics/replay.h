@@ -1,8 +1,11 @@
 // Replays the records of a CheckpointedTopic into its in-memory state.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -37,5 +40,24 @@ absl::Status Replay(Partition* partition, int64_t end, Store* store) {
   }
   return absl::OkStatus();
 }
+
+// Collects the newest value of each key during Replay.
+struct NewestValues {
+  std::map<std::string, std::string, std::less<>> values = {};
+  int64_t end = 0;
+
+  int64_t upto() const { return end; }
+  void SkipTo(int64_t offset) { end = std::max(end, offset); }
+  absl::Status ApplyRecord(std::string_view key, std::optional<std::string_view> value,
+                           int64_t offset) {
+    if (value.has_value()) {
+      values.insert_or_assign(std::string(key), std::string(*value));
+    } else {
+      values.erase(std::string(key));
+    }
+    end = offset + 1;
+    return absl::OkStatus();
+  }
+};
 
 }  // namespace eventlog::inline v1::internal

@@ -17,6 +17,13 @@ absl::Status TopicExists(std::string_view name) {
   return MakeError(ErrorReason::kTopicExists, fmt::format("topic {} already exists", name));
 }
 
+bool HasRecords(const TopicState& topic) {
+  for (const auto& partition : topic.partitions()) {
+    if (partition->AppendedSoFar().end_offset > partition->log_start_offset()) return true;
+  }
+  return false;
+}
+
 // Records in `stored` that partitions are being added, together with the current end offsets of the
 // existing partitions. Key lookups need this history (see key_placement.h).
 void RecordGrowth(const TopicState& topic, int32_t leader_epoch, CatalogTopic* stored) {
@@ -233,7 +240,7 @@ absl::Status TopicManager::MakeDurableFor(TopicState* topic, const TopicConfig& 
 }
 
 absl::Status TopicManager::AlterTopic(std::string_view name, const TopicOptions& options,
-                                      int32_t id) {
+                                      const AlterTopicOptions& how, int32_t id) {
   EVENTLOG_RETURN_IF_ERROR(CheckUserTopicName(name));
   EVENTLOG_RETURN_IF_ERROR(environment_.role->CheckWritable());
   MutexLock lock(&mutex_);
@@ -242,6 +249,10 @@ absl::Status TopicManager::AlterTopic(std::string_view name, const TopicOptions&
   const TopicConfig before = topic->config();
   const auto altered = AlteredConfig(before, options);
   if (!altered.ok()) return Annotate(altered.status(), fmt::format("topic {}", name));
+  if (!how.force && HasRecords(*topic)) {
+    EVENTLOG_RETURN_IF_ERROR(
+        Annotate(CheckKeysStay(before, *altered), fmt::format("topic {}", name)));
+  }
   // Commit offset 0 for the new partitions before they are added to the catalog, while they cannot
   // have records yet. If the process crashes in between, the commits remain and take effect when
   // the partitions are added later.

@@ -85,7 +85,8 @@ class TopicManager {
   std::vector<absl::StatusOr<std::shared_ptr<TopicState>>> CreateTopics(
       absl::Span<const NewTopic> wanted);
   // If `id` is not 0, these fail unless the topic has that id (see OpenTopics::Find).
-  absl::Status AlterTopic(std::string_view name, const TopicOptions& options, int32_t id = 0);
+  absl::Status AlterTopic(std::string_view name, const TopicOptions& options,
+                          const AlterTopicOptions& how = {}, int32_t id = 0);
   absl::Status DeleteTopic(std::string_view name, int32_t id = 0);
   // Makes DeleteTopic call `listener` with the topic's name before it deletes the topic. The
   // listener must not call into the log.

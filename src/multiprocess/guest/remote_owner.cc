@@ -305,10 +305,11 @@ absl::StatusOr<std::shared_ptr<TopicState>> RemoteOwner::OpenTopic(std::string_v
   return engine_->topics().Find(name);
 }
 
-absl::Status RemoteOwner::AlterTopic(std::string_view name, const TopicOptions& options) {
+absl::Status RemoteOwner::AlterTopic(std::string_view name, const TopicOptions& options,
+                                     const AlterTopicOptions& how) {
   EVENTLOG_RETURN_IF_ERROR(CheckUserTopicName(name));
   EVENTLOG_ASSIGN_OR_RETURN(const TopicRef topic, FindTopic(name));
-  EVENTLOG_RETURN_IF_ERROR(Change(multiprocess::AlterTopic{topic, options}).status());
+  EVENTLOG_RETURN_IF_ERROR(Change(multiprocess::AlterTopic{topic, options, how.force}).status());
   return engine_->RefreshTopics();
 }
 

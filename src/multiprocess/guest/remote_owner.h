@@ -36,7 +36,8 @@ class RemoteOwner final : public OwnerClient {
   absl::StatusOr<std::shared_ptr<TopicState>> OpenTopic(std::string_view name,
                                                         const TopicOptions& options,
                                                         bool must_be_new) override;
-  absl::Status AlterTopic(std::string_view name, const TopicOptions& options) override;
+  absl::Status AlterTopic(std::string_view name, const TopicOptions& options,
+                          const AlterTopicOptions& how) override;
   absl::Status DeleteTopic(std::string_view name) override;
   absl::Status DeleteRecords(const TopicState& topic, int32_t partition, int64_t offset) override;
   absl::Status Compact(const TopicState& topic) override;

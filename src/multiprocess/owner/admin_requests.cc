@@ -40,7 +40,7 @@ class AdminRequestVisitor {
   }
   absl::Status operator()(const AlterTopic& request) {
     return engine_->topic_manager()->AlterTopic(request.topic.name, request.options,
-                                                request.topic.id);
+                                                {request.force}, request.topic.id);
   }
   absl::Status operator()(const DeleteTopic& request) {
     const EventQueue::Tap tap(&response_->events);

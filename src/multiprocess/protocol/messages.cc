@@ -87,7 +87,7 @@ auto FieldsOf(Wire, WriteElements::Fencing& m) { return std::tie(m.members, m.to
 auto FieldsOf(Wire, WriteElements& m) { return std::tie(m.wall_ms, m.elements, m.fencing); }
 auto FieldsOf(Wire, CountStored& m) { return std::tie(m.parts); }
 auto FieldsOf(Wire, OpenTopic& m) { return std::tie(m.name, m.options, m.must_be_new, m.uuid); }
-auto FieldsOf(Wire, AlterTopic& m) { return std::tie(m.topic, m.options); }
+auto FieldsOf(Wire, AlterTopic& m) { return std::tie(m.topic, m.options, m.force); }
 auto FieldsOf(Wire, DeleteTopic& m) { return std::tie(m.topic); }
 auto FieldsOf(Wire, DeleteRecords& m) { return std::tie(m.topic, m.partition, m.offset); }
 auto FieldsOf(Wire, CompactTopic& m) { return std::tie(m.topic); }

@@ -199,6 +199,7 @@ struct OpenTopic {
 struct AlterTopic {
   TopicRef topic = {};
   TopicOptions options = {};
+  bool force = false;
 };
 struct DeleteTopic {
   TopicRef topic = {};

@@ -53,6 +53,18 @@ TEST_CASE("topic list and topic describe support --json", "[cli]") {
   CHECK(orders["partitions"][0]["bytes"] > 100);
 }
 
+TEST_CASE("topic alter adds partitions to a compacted topic only with --force", "[cli]") {
+  const TempDir temp;
+  const std::string path = temp / "log";
+  Log log = *Log::Open({.directory = path, .shared = true});  // the command is a guest
+  const Topic users = *log.OpenTopic("users", {.cleanup_policy = CleanupPolicy::kCompact});
+  REQUIRE(users.Append({.key = "ann", .value = "v"}).ok());
+  CHECK(RunTool({"topic", "alter", path, "users", "--partitions", "2"}).exit_code == 2);
+  CHECK(users.partitions() == 1);
+  CHECK(RunTool({"topic", "alter", path, "users", "--partitions", "2", "--force"}).exit_code == 0);
+  CHECK(users.partitions() == 2);
+}
+
 TEST_CASE("topic alter changes configs and adds partitions", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";

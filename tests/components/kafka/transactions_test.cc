@@ -9,6 +9,7 @@
 #include "components/kafka/client.h"
 #include "components/kafka/requests.h"
 #include "components/kafka/share_client.h"
+#include "components/kafka/transactional_producer.h"
 #include "eventlog/kafka_server.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/manual_clock.h"
@@ -22,66 +23,6 @@
 
 namespace eventlog::kafka {
 namespace {
-
-constexpr int16_t kEndTxn = 5;
-
-// A transactional producer with its own connection, which behaves like librdkafka and Java clients.
-class Producer {
- public:
-  Producer(const std::string& address, std::string id) : client_(address), id_(std::move(id)) {
-    CHECK(Init() == ErrorCode::kNone);
-  }
-
-  ErrorCode Init() {
-    InitProducerIdRequest request;
-    request.transactional_id = id_;
-    request.transaction_timeout_ms = 60'000;
-    const auto response = client_.Call<InitProducerIdResponse>(request, 4);
-    producer_ = {response.producer_id, response.producer_epoch};
-    sequence_ = 0;
-    return response.error_code;
-  }
-  ErrorCode Send(const std::string& topic, const std::string& value) {
-    const std::string batch = BatchOf({value}, producer_.producer_id, sequence_,
-                                      producer_.producer_epoch, /*transactional=*/true);
-    ProduceRequest request = ProduceTo(topic, batch);
-    request.transactional_id = id_;
-    const auto response = client_.Call<ProduceResponse>(request, 12);
-    const ErrorCode code = response.topics.at(0).partitions.at(0).error_code;
-    if (code == ErrorCode::kNone) ++sequence_;
-    return code;
-  }
-  ErrorCode SendOffset(const std::string& group, const std::string& topic, int64_t offset,
-                       int32_t leader_epoch = -1, int16_t version = 5) {
-    TxnOffsetCommitRequest request;
-    request.transactional_id = id_;
-    request.group_id = group;
-    request.producer_id = producer_.producer_id;
-    request.producer_epoch = producer_.producer_epoch;
-    auto& committed = request.topics.emplace_back();
-    committed.name = topic;
-    committed.partitions.push_back({0, offset, leader_epoch, ""});
-    const auto response = client_.Call<TxnOffsetCommitResponse>(request, version);
-    return response.topics.at(0).partitions.at(0).error_code;
-  }
-  // If `receives_response` is false, simulates a lost response.
-  ErrorCode End(bool commits, bool receives_response = true) {
-    const EndTxnRequest request = {id_, producer_.producer_id, producer_.producer_epoch, commits};
-    const auto response = client_.Call<EndTxnResponse>(request, kEndTxn);
-    if (response.error_code != ErrorCode::kNone || !receives_response) return response.error_code;
-    producer_ = {response.producer_id, response.producer_epoch};
-    sequence_ = 0;
-    return ErrorCode::kNone;
-  }
-  Client* client() { return &client_; }
-  const internal::WriterIdentity& producer() const { return producer_; }
-
- private:
-  Client client_;
-  const std::string id_;
-  internal::WriterIdentity producer_;
-  int32_t sequence_ = 0;
-};
 
 std::string ReadBy(Log* log, IsolationLevel level) {
   Consumer consumer = *log->NewConsumer({.topics = {"t"}, .isolation_level = level});
@@ -131,7 +72,7 @@ TEST_CASE("read_committed consumers see the start of an open transaction as the 
   const Topic topic = *log.CreateTopic("t");
   KafkaServer server = *KafkaServer::Start(log);
   REQUIRE(topic.Append({.value = "a"}).ok());
-  Producer producer(server.address(), "p");
+  TransactionalProducer producer(server.address(), "p");
   REQUIRE(producer.Send("t", "open") == ErrorCode::kNone);
   Consumer consumer = *log.NewConsumer({.topics = {"t"},
                                         .until = OffsetSpec::Latest(),
@@ -152,7 +93,7 @@ TEST_CASE("read_committed consumers see only committed transactions", "[kafka][n
       *Log::Open(memory ? LogOptions{.memory = true} : LogOptions{.directory = directory.path()});
   const Topic topic = *log.CreateTopic("t");
   KafkaServer server = *KafkaServer::Start(log);
-  Producer producer(server.address(), "p");
+  TransactionalProducer producer(server.address(), "p");
   REQUIRE(topic.Append({.value = "plain"}).ok());
   CHECK(producer.Send("t", "a") == ErrorCode::kNone);
   CHECK(producer.Send("t", "b") == ErrorCode::kNone);
@@ -179,7 +120,7 @@ TEST_CASE("read_committed consumers see only committed transactions", "[kafka][n
 TEST_CASE("TestBroker::Records returns only committed records", "[kafka][not-leader]") {
   TestBroker broker;
   broker.CreateTopic("t");
-  Producer producer(broker.address(), "p");
+  TransactionalProducer producer(broker.address(), "p");
   for (const bool commits : {false, true}) {
     CHECK(producer.Send("t", commits ? "good" : "bad") == ErrorCode::kNone);
     CHECK(producer.End(commits) == ErrorCode::kNone);
@@ -197,12 +138,12 @@ TEST_CASE("consume --isolation-level selects committed or all records", "[kafka]
     Log log = *Log::Open({.directory = path});
     REQUIRE(log.CreateTopic("t").ok());
     KafkaServer server = *KafkaServer::Start(log);
-    Producer producer(server.address(), "p");
+    TransactionalProducer producer(server.address(), "p");
     CHECK(producer.Send("t", "bad") == ErrorCode::kNone);
     CHECK(producer.End(/*commits=*/false) == ErrorCode::kNone);
     CHECK(producer.Send("t", "good") == ErrorCode::kNone);
     CHECK(producer.End(/*commits=*/true) == ErrorCode::kNone);
-    Producer open(server.address(), "open");
+    TransactionalProducer open(server.address(), "open");
     CHECK(open.Send("t", "open") == ErrorCode::kNone);
   }
   const std::string group = GENERATE("", "g");
@@ -223,7 +164,7 @@ TEST_CASE("a read-only log sees only committed transactions with read_committed"
   Log log = *Log::Open({.directory = directory.path()});
   const Topic topic = *log.CreateTopic("t");
   KafkaServer server = *KafkaServer::Start(log);
-  Producer producer(server.address(), "p");
+  TransactionalProducer producer(server.address(), "p");
   Log reader = *Log::Open({.directory = directory.path(),
                            .open_mode = OpenMode::kReadOnly,
                            .background_thread = false});
@@ -251,7 +192,7 @@ TEST_CASE("a transaction's offsets are committed only if the transaction commits
   Log log = *Log::Open({.memory = true});
   REQUIRE(log.CreateTopic("t").ok());
   KafkaServer server = *KafkaServer::Start(log);
-  Producer producer(server.address(), "p");
+  TransactionalProducer producer(server.address(), "p");
   ErrorCode code = ErrorCode::kNone;
   for (const bool commits : {false, true}) {
     CHECK(producer.SendOffset("g", "t", 7) == ErrorCode::kNone);
@@ -271,7 +212,7 @@ TEST_CASE("a transaction commits its offsets even after the clock was set back",
   Log log = *Log::Open({.memory = true, .clock = &clock});
   REQUIRE(log.CreateTopic("t").ok());
   KafkaServer server = *KafkaServer::Start(log);
-  Producer producer(server.address(), "p");
+  TransactionalProducer producer(server.address(), "p");
   for (const int64_t offset : {5, 7}) {
     CHECK(producer.SendOffset("g", "t", offset) == ErrorCode::kNone);
     CHECK(producer.End(/*commits=*/true) == ErrorCode::kNone);
@@ -290,10 +231,10 @@ TEST_CASE("a fenced producer cannot write records, commit offsets or end its tra
   Log log = *Log::Open({.memory = true});
   REQUIRE(log.CreateTopic("t").ok());
   KafkaServer server = *KafkaServer::Start(log);
-  Producer silent(server.address(), "p");  // has not written anything yet
-  Producer zombie(server.address(), "p");
+  TransactionalProducer silent(server.address(), "p");  // has not written anything yet
+  TransactionalProducer zombie(server.address(), "p");
   CHECK(zombie.Send("t", "half") == ErrorCode::kNone);
-  Producer producer(server.address(), "p");
+  TransactionalProducer producer(server.address(), "p");
   CHECK(Committed(&log).empty());
   CHECK(zombie.Send("t", "late") == ErrorCode::kInvalidProducerEpoch);
   REQUIRE(log.CreateTopic("new").ok());  // has seen none of the producers
@@ -309,8 +250,8 @@ TEST_CASE("InitProducerId rejects a fenced producer and accepts a retry by the c
           "[kafka][not-leader]") {
   Log log = *Log::Open({.memory = true});
   KafkaServer server = *KafkaServer::Start(log);
-  const Producer zombie(server.address(), "p");
-  const Producer producer(server.address(), "p");
+  const TransactionalProducer zombie(server.address(), "p");
+  const TransactionalProducer producer(server.address(), "p");
   Client client(server.address());
   InitProducerIdRequest request;
   request.transactional_id = "p";
@@ -339,7 +280,7 @@ TEST_CASE("invalid partitions and offsets are rejected without failing the trans
     Log log = *Log::Open({.directory = directory.path()});
     REQUIRE(log.CreateTopic("t").ok());
     KafkaServer server = *KafkaServer::Start(log);
-    Producer producer(server.address(), "p");
+    TransactionalProducer producer(server.address(), "p");
     AddPartitionsToTxnRequest add;
     add.transactional_id = "p";
     add.producer_id = producer.producer().producer_id;
@@ -397,7 +338,7 @@ TEST_CASE("recovery finds open transactions, also with kSkipDamaged", "[kafka][n
       {.directory = directory.path(), .tuning = {.checkpoint_interval = absl::Hours(1)}});
   REQUIRE(log.CreateTopic("t").ok());
   KafkaServer server = *KafkaServer::Start(log);
-  Producer producer(server.address(), "p");
+  TransactionalProducer producer(server.address(), "p");
   REQUIRE(log.OpenTopic("t")->Append({.value = "plain"}).ok());
   CHECK(producer.Send("t", "open") == ErrorCode::kNone);
   std::filesystem::copy(directory.path(), killed.path() + "/log",
@@ -434,7 +375,7 @@ TEST_CASE("EndTxn can be retried after a lost response, but only with the same o
   Log log = *Log::Open({.memory = true});
   REQUIRE(log.CreateTopic("t").ok());
   KafkaServer server = *KafkaServer::Start(log);
-  Producer producer(server.address(), "p");
+  TransactionalProducer producer(server.address(), "p");
   CHECK(producer.End(/*commits=*/true) == ErrorCode::kInvalidTxnState);  // nothing is open
   CHECK(producer.Send("t", "a") == ErrorCode::kNone);
   CHECK(producer.End(/*commits=*/true, /*receives_response=*/false) == ErrorCode::kNone);
@@ -453,7 +394,7 @@ TEST_CASE("missing markers of a transaction are written before the next one begi
   Log log = *Log::Open({.directory = directory.path(), .file_system = &disk});
   REQUIRE(log.CreateTopic("t").ok());
   KafkaServer server = *KafkaServer::Start(log);
-  Producer producer(server.address(), "p");
+  TransactionalProducer producer(server.address(), "p");
   CHECK(producer.Send("t", "a") == ErrorCode::kNone);
   std::atomic<int> writes = 0;
   disk.Intercept([&writes](const FaultFileSystem::Call& call) {
@@ -481,7 +422,7 @@ TEST_CASE("missing markers of a transaction are written before the next one begi
 TEST_CASE("a transaction is aborted when it exceeds its timeout", "[kafka][not-leader]") {
   TestBroker broker;
   REQUIRE(broker.log().CreateTopic("t").ok());
-  Producer producer(broker.address(), "p");
+  TransactionalProducer producer(broker.address(), "p");
   CHECK(producer.Send("t", "late") == ErrorCode::kNone);
   REQUIRE(broker.log().OpenTopic("t")->Append({.value = "next"}).ok());
   CHECK(Committed(&broker.log()).empty());
@@ -504,7 +445,7 @@ TEST_CASE("an open transaction can be committed or aborted after a restart",
   };
   internal::WriterIdentity producer;
   in_a_new_process([&](Log* log, const std::string& address) {
-    Producer first(address, "p");
+    TransactionalProducer first(address, "p");
     CHECK(first.Send("t", "aborted") == ErrorCode::kNone);
     CHECK(first.End(/*commits=*/false) == ErrorCode::kNone);
     CHECK(first.Send("t", "a") == ErrorCode::kNone);
@@ -529,7 +470,7 @@ TEST_CASE("an open transaction can be committed or aborted after a restart",
 TEST_CASE("a read_committed share group skips aborted records", "[kafka][not-leader]") {
   TestBroker broker;
   REQUIRE(broker.log().CreateTopic("t").ok());
-  Producer producer(broker.address(), "p");
+  TransactionalProducer producer(broker.address(), "p");
   IncrementalAlterConfigsRequest request;
   request.resources = {
       {ResourceType::kGroup, "g", {{"share.isolation.level", {}, "read_committed"}}}};
@@ -550,7 +491,7 @@ TEST_CASE("compaction removes the records of aborted transactions", "[kafka][not
   Topic topic = *log.CreateTopic("t", {.cleanup_policy = CleanupPolicy::kCompact});
   KafkaServer server = *KafkaServer::Start(log);
   REQUIRE(topic.Append({.key = "k", .value = "committed"}).ok());
-  Producer producer(server.address(), "p");
+  TransactionalProducer producer(server.address(), "p");
   const auto send = [&](const std::string& value) { return producer.Send("t", value); };
   CHECK(send("aborted") == ErrorCode::kNone);
   CHECK(producer.End(/*commits=*/false) == ErrorCode::kNone);
@@ -566,7 +507,7 @@ TEST_CASE("a producer can continue after its batches were compacted and the serv
   Log log = *Log::Open({.directory = directory.path()});
   Topic topic = *log.CreateTopic("t", {.cleanup_policy = CleanupPolicy::kCompact});
   KafkaServer server = *KafkaServer::Start(log);
-  Producer producer(server.address(), "p");
+  TransactionalProducer producer(server.address(), "p");
   CHECK(producer.Send("t", "aborted") == ErrorCode::kNone);
   const auto [id, epoch] = producer.producer();
   // With this EndTxn version the producer keeps its epoch, so its sequence continues.
@@ -593,7 +534,7 @@ TEST_CASE("a sink connector delivers only committed records and then reports no 
   Log log = *Log::Open({.memory = true});
   REQUIRE(log.CreateTopic("t").ok());
   const KafkaServer server = *KafkaServer::Start(log);
-  Producer producer(server.address(), "p");
+  TransactionalProducer producer(server.address(), "p");
   CHECK(producer.Send("t", "aborted") == ErrorCode::kNone);
   CHECK(producer.End(/*commits=*/false) == ErrorCode::kNone);
   CHECK(producer.Send("t", "committed") == ErrorCode::kNone);
@@ -609,7 +550,7 @@ TEST_CASE("a sink connector delivers only committed records and then reports no 
 TEST_CASE("a transactional producer continues after a reset, without its earlier work",
           "[kafka][not-leader]") {
   const auto broker = *TestBroker::Start({}, {{"t", {}}});
-  Producer producer(broker->address(), "tx");
+  TransactionalProducer producer(broker->address(), "tx");
   const auto count_ids = [&producer] {
     const ListTransactionsRequest list;
     return producer.client()->Call<ListTransactionsResponse>(list, 1).transactions.size();
@@ -627,14 +568,14 @@ TEST_CASE("a transactional producer continues after a reset, without its earlier
   CHECK(broker->log().CommittedOffsets("g")->empty());
   CHECK(count_ids() == 1);
   broker->Reset();
-  CHECK(Producer(broker->address(), "tx").producer().producer_epoch == 0);
+  CHECK(TransactionalProducer(broker->address(), "tx").producer().producer_epoch == 0);
 }
 
 TEST_CASE("DescribeProducers reports the last sequence number and the open transaction",
           "[kafka][not-leader]") {
   TestBroker broker;
   broker.Append("t", {.value = "plain"});
-  Producer producer(broker.address(), "id");
+  TransactionalProducer producer(broker.address(), "id");
   for (const char* value : {"a", "b", "c"}) REQUIRE(producer.Send("t", value) == ErrorCode::kNone);
   const auto describe = [&](int32_t partition) {
     const DescribeProducersRequest request = {{{.name = "t", .partitions = {partition}}}};

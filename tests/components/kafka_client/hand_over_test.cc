@@ -5,6 +5,7 @@
 #include "eventlog/eventlog.h"
 #include "eventlog/kafka_mirror.h"
 #include "eventlog/kafka_server.h"
+#include "kafka_client/client.h"
 #include "support/catch.h"
 #include "support/temp_dir.h"
 
@@ -22,13 +23,26 @@ struct Shop {
     REQUIRE(log.AlterOffsets("billing", {&next, 1}).ok());
   }
   absl::Status HandOver(absl::Duration timeout = kTimeout) const {
-    return KafkaMirror::HandOver(directory,
-                                 {.kafka = {.bootstrap_servers = server.address()},
-                                  .name = "shop",
-                                  .topics = {"*"},
-                                  .groups = {"*"}},
-                                 timeout);
+    return KafkaMirror::HandOver(
+        directory,
+        {.kafka = {.bootstrap_servers = server.address()}, .name = "shop", .topics = {"*"}},
+        timeout);
   }
+  // Checks that the dry run and the hand-over both report `what`, and that the log stays writable.
+  void ExpectStranded(const std::string& what) const {
+    Log reader = *Log::Open({.directory = directory, .open_mode = OpenMode::kReadOnly});
+    const auto obstacles = KafkaMirror::FindHandOverObstacles(
+        reader,
+        {.kafka = {.bootstrap_servers = server.address()}, .name = "shop", .topics = {"*"}});
+    REQUIRE(obstacles.status() == absl::OkStatus());
+    REQUIRE(obstacles->size() == 1);
+    CHECK_THAT(obstacles->front(), Catch::Contains(what));
+    const absl::Status refused = HandOver();
+    CHECK(absl::IsFailedPrecondition(refused));
+    CHECK_THAT(refused.ToString(), Catch::Contains(what));
+    CHECK(Reopen() == ErrorReason::kNone);
+  }
+  Log Open() const { return *Log::Open({.directory = directory}); }
   ErrorReason Reopen() const { return ReasonOf(Log::Open({.directory = directory}).status()); }
 
   const TempDir temp;
@@ -83,6 +97,84 @@ TEST_CASE("a log is not handed over to a cluster that would delete its records")
   CHECK(shop.Reopen() == ErrorReason::kNone);       // the hand-over has not begun
   REQUIRE(shop.cluster.OpenTopic("history").ok());  // with infinite retention
   CHECK(shop.HandOver() == absl::OkStatus());
+}
+
+TEST_CASE("a hand-over strands no jobs") {
+  const Shop shop;
+  const auto finish_one = [&shop](bool succeeds) {
+    Log log = shop.Open();
+    ShareConsumer worker =
+        *log.NewShareConsumer({.group = "mailer", .topics = {"mails"}, .max_poll_records = 1});
+    ConsumerRecords jobs;
+    REQUIRE(worker.Poll(absl::ZeroDuration(), &jobs).ok());
+    REQUIRE(jobs.size() == 1);
+    REQUIRE((succeeds ? worker.Accept(jobs[0]) : worker.Reject(jobs[0], "bounced")).ok());
+  };
+  for (int i = 0; i < 2; ++i) {
+    Log log = shop.Open();
+    const Topic mails = *log.OpenTopic("mails");
+    REQUIRE(mails.Append({.value = "v", .headers = {{JobQueue::kImmediateHeader, ""}}}).ok());
+  }
+  shop.ExpectStranded("topic mails has jobs");
+  finish_one(/*succeeds=*/true);
+  shop.ExpectStranded("queue mailer has 1 unfinished jobs");
+  finish_one(/*succeeds=*/false);
+  shop.ExpectStranded("queue mailer has 1 dead jobs");
+  {
+    Log log = shop.Open();
+    REQUIRE(DeadJobs(&log, {.group = "mailer"}).Purge().ok());
+  }
+  CHECK(shop.HandOver() == absl::OkStatus());
+}
+
+TEST_CASE("a hand-over strands no connector") {
+  const Shop shop;
+  const auto commit = [&shop](const std::string& group, const TopicPartitionOffset& offset) {
+    WriteBatch batch;
+    batch.CommitOffsets({group}, {&offset, 1});
+    REQUIRE(shop.Open().Write(batch) == absl::OkStatus());
+  };
+  commit("outbox", {.topic = "eventlog.source", .metadata = "17"});
+  shop.ExpectStranded("source connector or outbox outbox");
+  REQUIRE(shop.Open().DeleteGroup("outbox").ok());
+  commit("billing", {.topic = "eventlog.sink"});
+  shop.ExpectStranded("sink connector billing has a lag of 3");
+  commit("billing", {.topic = "orders", .offset = 10});
+  CHECK(shop.HandOver() == absl::OkStatus());
+}
+
+TEST_CASE("an open transaction holds back a consumer of a cluster, and prevents a hand-over") {
+  const Shop shop;
+  {
+    Log log = shop.Open();
+    const KafkaServer server = *KafkaServer::Start(log);
+    const KafkaClientOptions kafka = {.bootstrap_servers = server.address()};
+    const auto producer = *kafka_client::Client::Open(
+        RD_KAFKA_PRODUCER, kafka,
+        {{"transactional.id", "p"}, {"transaction.timeout.ms", "900000"}});
+    REQUIRE(rd_kafka_init_transactions(producer.get(), -1) == nullptr);
+    REQUIRE(rd_kafka_begin_transaction(producer.get()) == nullptr);
+    REQUIRE(rd_kafka_producev(producer.get(), RD_KAFKA_V_TOPIC("orders"), RD_KAFKA_V_END) == 0);
+    while (log.DescribeTopic("orders")->partitions[0].watermarks.high_watermark == 10) {
+      absl::SleepFor(absl::Milliseconds(5));
+    }
+    Log remote = *OpenKafka(kafka, "reader");
+    const auto count = [&remote](ConsumerOptions options, bool is_held_back) {
+      Consumer consumer = *remote.NewConsumer(std::move(options));
+      std::size_t read = 0;
+      ConsumerRecords records;
+      do {
+        REQUIRE(consumer.Poll(absl::Milliseconds(50), &records).ok());
+        read += records.size();
+      } while (!records.caught_up());
+      CHECK(records.held_back() == is_held_back);
+      return read;
+    };
+    CHECK(count({.topics = {"orders"}}, true) == 10);
+    CHECK(count({.topics = {"orders"}, .isolation_level = IsolationLevel::kReadUncommitted},
+                false) == 11);
+  }
+  shop.ExpectStranded("orders-0 has an open transaction");
 }
 
 TEST_CASE("a hand-over fails with kLocked while the log is open for writing") {

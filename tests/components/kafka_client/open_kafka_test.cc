@@ -352,6 +352,16 @@ TEST_CASE("topics in a cluster can be created, described, altered and deleted", 
 }
 
 // Apache Kafka's controller acknowledges a change before the brokers have applied it.
+TEST_CASE("a compacted topic with records in a cluster grows only by force", "[as-kafka]") {
+  const Cluster cluster;
+  Log log = cluster.Open();
+  const std::string name = cluster.Unique("users");
+  const Topic users = *log.CreateTopic(name, {.cleanup_policy = CleanupPolicy::kCompact});
+  REQUIRE(users.Append({.key = "ann", .value = "v"}).ok());
+  CHECK(ReasonOf(log.AlterTopic(name, {.partitions = 2})) == ErrorReason::kInvalidOption);
+  CHECK(log.AlterTopic(name, {.partitions = 2}, {.force = true}) == absl::OkStatus());
+}
+
 TEST_CASE("a change of a topic in a cluster is visible when the call returns", "[as-kafka]") {
   const Cluster cluster;
   Log log = cluster.Open();

@@ -115,8 +115,9 @@ void ChangeSomething(Log* log, std::minstd_rand* random, int step) {
     REQUIRE(log->DeleteTopic(name).ok());
   } else if (what == 1) {
     const auto partitions = static_cast<int32_t>(log->DescribeTopic(name)->partitions.size());
-    REQUIRE(
-        log->AlterTopic(name, {.partitions = partitions + 1, .retention = absl::Hours(step)}).ok());
+    REQUIRE(log->AlterTopic(name, {.partitions = partitions + 1, .retention = absl::Hours(step)},
+                            {.force = true})
+                .ok());
   } else if (what == 2) {
     const int64_t end = topic->GetWatermarks(0)->high_watermark;
     REQUIRE(topic->DeleteRecords(0, dice(static_cast<uint32_t>(end) + 1)).ok());

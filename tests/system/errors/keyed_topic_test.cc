@@ -20,7 +20,7 @@ struct Prices {
                                    .batch_bytes = 1024,
                                    .cleanup_policy = CleanupPolicy::kCompact});
     for (int i = 0; i < 12; ++i) {
-      if (i == 8) REQUIRE(log.AlterTopic("t", {.partitions = 2}).ok());
+      if (i == 8) REQUIRE(log.AlterTopic("t", {.partitions = 2}, {.force = true}).ok());
       REQUIRE(topic
                   .Append({.key = std::to_string(i % 4),
                            .value = value,
@@ -92,8 +92,8 @@ TEST_CASE("a change of a keyed topic can be retried after an I/O error", "[error
                      .Append({.key = prices.key, .value = "v", .expected_version = prices.version})
                      .status())),
         PRICES_CALL(Done(prices.topic.Compact())),
-        PRICES_CALL(Done(
-            prices.log.AlterTopic("t", {.partitions = 3, .durability = Durability::kProcess})))}) {
+        PRICES_CALL(Done(prices.log.AlterTopic(
+            "t", {.partitions = 3, .durability = Durability::kProcess}, {.force = true})))}) {
     FailEachFileCall(call, OpenMode::kExisting);
   }
 }

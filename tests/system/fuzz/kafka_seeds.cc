@@ -4,6 +4,7 @@
 
 #include "continuous_backup/object_format.h"
 #include "core/format/fixtures.h"
+#include "engine/transactions/transactional_id.h"
 #include "format/file_names.h"
 #include "format/replica_status.h"
 #include "kafka/protocol/admin_messages.h"
@@ -17,7 +18,6 @@
 #include "kafka/protocol/transaction_messages.h"
 #include "kafka/security/acls.h"
 #include "kafka/security/users.h"
-#include "kafka/transactions/transactional_id.h"
 #include "system/fuzz/corpus.h"
 
 namespace eventlog::test {
@@ -53,7 +53,7 @@ std::string Sent(Request request, int older = 0) {
 
 // Adds seeds for the state that the Kafka server stores internally.
 void AddStates(Corpus* states) {
-  TransactionalId id;
+  internal::TransactionalId id;
   const auto new_id = [] { return 7; };
   id.Init({-1, -1}, 60'000, {1, 2}, new_id);
   id.Begin({3, 4});

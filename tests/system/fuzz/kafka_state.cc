@@ -2,11 +2,11 @@
 // state of a transactional ID, an ACL, or a user's name or credential.
 #include <string>
 
+#include "engine/transactions/transactional_id.h"
 #include "eventlog/status_macros.h"
 #include "format/transactions.h"
 #include "kafka/security/acls.h"
 #include "kafka/security/users.h"
-#include "kafka/transactions/transactional_id.h"
 #include "system/fuzz/allocations.h"
 #include "system/fuzz/bytes.h"
 #include "system/fuzz/target.h"
@@ -18,7 +18,7 @@ namespace {
 absl::StatusOr<std::string> Recode(uint8_t kind, std::string_view bytes) {
   switch (kind % 4) {
     case 0: {
-      EVENTLOG_ASSIGN_OR_RETURN(const auto id, kafka::TransactionalId::Decode(bytes));
+      EVENTLOG_ASSIGN_OR_RETURN(const auto id, internal::TransactionalId::Decode(bytes));
       return id.Encode();
     }
     case 1: {

@@ -156,3 +156,12 @@ def test_no_record_conflicts_with_a_deletion(log: Log) -> None:
     with pytest.raises(eventlog.Conflict), log.write() as write:
         write.expect(orders, "ann", eventlog.NO_RECORD)
     assert orders.append("reopened", key="ann", expected_version=orders.version("ann")) == deletion + 1
+
+
+def test_a_compacted_topic_with_records_grows_only_by_force(log: Log) -> None:
+    users = log.topic("users", configs={"cleanup.policy": "compact"})
+    users.append("v", key="ann")
+    with pytest.raises(ValueError, match="force=True"):
+        log.alter_topic("users", partitions=2)
+    log.alter_topic("users", partitions=2, force=True)
+    assert users.partitions == 2

@@ -73,22 +73,31 @@ def test_a_shared_server_regains_the_log_and_stores_what_python_can_read(
         assert len(list(log.read("orders"))) == 3
         produce(processes.run(cli, "serve", directory, "--shared").line(), "zstd")
         log.topic("orders").append("own" * 99)
-        values = [record.text for record in log.consumer("billing", "orders", timeout=0, read_committed=True)]
+        values = [record.text for record in log.consumer("billing", "orders", timeout=0)]
     assert values == [text * 99 for text in ["gzip", "snappy", "lz4", "zstd", "own"]]
 
 
 @pytest.mark.skipif(not shutil.which("kcat"), reason="needs kcat")
-def test_read_committed_skips_an_aborted_transaction(cli: str, processes: Processes, directory: Path) -> None:
+def test_readers_report_an_open_transaction_and_skip_an_aborted_one(
+    cli: str, processes: Processes, directory: Path, caplog: pytest.LogCaptureFixture
+) -> None:
     address = processes.run(cli, "serve", directory, "--shared", "--topic", "orders:1").line()
     command = ["kcat", "-P", "-b", address, "-t", "orders", "-X", "transactional.id=shop"]
     with eventlog.open(directory) as log, subprocess.Popen(command, stdin=subprocess.PIPE) as aborted:
         assert aborted.stdin is not None
         aborted.stdin.write(b"aborted\n" * 10_000)
         aborted.stdin.flush()
-        eventually(lambda: list(log.read("orders")))
+        eventually(lambda: list(log.read("orders", read_committed=False)))
+        for reader in [log.read("orders", until=1), log.queue("orders", timeout=0)]:
+            caplog.clear()
+            assert not list(reader)
+            eventually(lambda: "orders-0: an open transaction" in caplog.text)
         aborted.kill()
         subprocess.run(command, input=b"committed\n", check=True)
-        eventually(lambda: [record.text for record in log.read("orders", read_committed=True)] == ["committed"])
+        eventually(lambda: [record.text for record in log.read("orders")] == ["committed"])
+        assert [job.text for job in log.queue("orders", timeout=0)] == ["committed"]
+        assert [record.text for record in log.consumer("g", "orders", timeout=0)] == ["committed"]
+        assert log.lag("g") == 0
 
 
 def test_a_shared_server_waits_for_the_owner(cli: str, processes: Processes, directory: Path) -> None:

@@ -42,7 +42,9 @@ struct GrowingLog {
     options.clock = &clock;
     return options;
   }
-  void Grow(int32_t partitions) { REQUIRE(log.AlterTopic("t", {.partitions = partitions}).ok()); }
+  void Grow(int32_t partitions) {
+    REQUIRE(log.AlterTopic("t", {.partitions = partitions}, {.force = true}).ok());
+  }
   void Reopen() {
     if (!place.survives_close()) return;
     REQUIRE(log.Close().ok());
@@ -105,6 +107,23 @@ TEST_CASE("Latest and expected_version still see existing keys after partitions 
       producer.Send(world.topic, {.key = "new", .value = "v", .expected_version = kNoRecord}).ok());
   CHECK(producer.Flush().ok());
   CHECK(world.Latest("new").value == "v");
+}
+
+TEST_CASE("partitions are added to a compacted topic with records only by force", "[scenario]") {
+  GrowingLog world(GENERATE(World::kMemoryLog, World::kDirectory));
+  REQUIRE(world.log.AlterTopic("t", {.partitions = 3}).ok());
+  REQUIRE(world.topic.Append({.key = "k", .value = "v"}).ok());
+  const absl::Status refused = world.log.AlterTopic("t", {.partitions = 4});
+  CHECK(ReasonOf(refused) == ErrorReason::kInvalidOption);
+  CHECK_THAT(refused.ToString(), Catch::Contains("'force'"));
+  CHECK(world.topic.partitions() == 3);
+  CHECK(world.log.AlterTopic("t", {.partitions = 3, .batch_bytes = 4096}).ok());
+  CHECK(world.log.AlterTopic("t", {.partitions = 4}, {.force = true}).ok());
+  CHECK(world.topic.partitions() == 4);
+
+  REQUIRE(world.log.OpenTopic("plain")->Append({.key = "k", .value = "v"}).ok());
+  const TopicOptions both = {.partitions = 2, .cleanup_policy = CleanupPolicy::kCompact};
+  CHECK(ReasonOf(world.log.AlterTopic("plain", both)) == ErrorReason::kInvalidOption);
 }
 
 TEST_CASE("key lookups work in a topic that gained partitions before key_index was enabled",
@@ -291,7 +310,7 @@ TEST_CASE("only one conditional append claims a key while partitions are being a
   std::thread second(claim);
   absl::Status grown;
   for (int32_t count = 3; count < 30; ++count) {
-    grown.Update(world.log.AlterTopic("t", {.partitions = count}));
+    grown.Update(world.log.AlterTopic("t", {.partitions = count}, {.force = true}));
     std::this_thread::yield();
   }
   first.join();

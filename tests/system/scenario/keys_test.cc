@@ -254,7 +254,7 @@ TEST_CASE("invalid keys and expectations are rejected with one error that lists 
   CHECK(ReasonOf(compacted.Append({.value = "v"}).status()) == ErrorReason::kInvalidOption);
   CHECK(compacted.Append({.key = "a", .value = "v", .partition = 1}).ok());
   CHECK(compacted.Append({.key = "a", .value = "v", .partition = 0}).ok());
-  CHECK(log.AlterTopic("compacted", {.partitions = 3}).ok());
+  CHECK(log.AlterTopic("compacted", {.partitions = 3}, {.force = true}).ok());
 
   const Topic indexed = OpenIndexed(&log, 2);
   const int32_t home = indexed.Append({.key = "a", .value = "v"})->partition;

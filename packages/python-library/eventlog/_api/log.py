@@ -95,8 +95,14 @@ class Log:
         retention: Duration | None = None,
         key_index: bool | None = None,
         configs: Mapping[str, str | int] | None = None,
+        force: bool = False,
     ) -> None:
-        """Changes the options that are not None. Partitions can only be added. `retention=math.inf` is unlimited."""
+        """Changes the options that are not None. Partitions can only be added. `retention=math.inf` is unlimited.
+
+        Adding partitions to a compacted topic with records raises `ValueError`, because keys would move, and a replay
+        could end with old values and deleted keys. `force` accepts that.
+        """
+        check_choice(force, "force", True, False)
         alter_topic(
             self._state,
             name,
@@ -105,6 +111,7 @@ class Log:
             retention=retention,
             key_index=key_index,
             configs=configs,
+            force=force,
         )
 
     def topics(self) -> list[str]:
@@ -116,12 +123,13 @@ class Log:
         self._native.delete_topic(check_name(name, "topic"))
 
     def read(
-        self, *topics: str, start: Place = "start", until: Place | None = "end", read_committed: bool = False
+        self, *topics: str, start: Place = "start", until: Place | None = "end", read_committed: bool = True
     ) -> Consumer:
         """Reads from `start` to `until`, without a group. With until=None it waits for new records indefinitely.
 
         In a topic name, `*` matches any characters. A name without `*` must exist ("UNKNOWN_TOPIC").
-        read_committed: skips the records of aborted transactions of Kafka clients, and waits for open ones.
+        read_committed: skips the records of aborted transactions of Kafka clients, and stops at an open one until it
+        ends, which is logged as a warning. False also returns the records of both.
         """
         check_choice(read_committed, "read_committed", True, False)
         end = None if until is None else to_place(until)
@@ -135,7 +143,7 @@ class Log:
         start: Literal["start", "end"] = "start",
         share: bool = True,
         timeout: Duration | None = None,
-        read_committed: bool = False,
+        read_committed: bool = True,
     ) -> Consumer:
         """Reads the records that the group has not processed yet. Topics and `read_committed` are as for `read`.
 

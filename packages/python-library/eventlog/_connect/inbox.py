@@ -51,7 +51,8 @@ class Inbox(Connector):
         topics = [*self._topics, redrive_topic(self.name) + "*"]
         ends: dict[tuple[str, int], int] = {}
         for topic in [name for name in topics if "*" in name or name in native.topics()]:
-            reader = _core.Consumer.read(native, [topic], _core.Place.end(), None, True)
+            # Not read_committed, so that the ends include the records behind an open transaction.
+            reader = _core.Consumer.read(native, [topic], _core.Place.end(), None, False)
             ends |= {(end.topic, end.partition): end.offset for end in reader.positions() if end.offset > 0}
             reader.close()
         ends = {place: end for place, end in ends.items() if place[0] != dead_letter_topic(self.name)}

@@ -143,9 +143,10 @@ def alter_topic(
     retention: Duration | None = None,
     key_index: bool | None = None,
     configs: Mapping[str, str | int] | None = None,
+    force: bool = False,
 ) -> None:
     options = to_topic_options(partitions, durability, retention, key_index, configs)
-    log.native.alter_topic(check_name(name, "topic"), *options)
+    log.native.alter_topic(check_name(name, "topic"), *options, force)
 
 
 def log_of(topic: Topic) -> LogState:

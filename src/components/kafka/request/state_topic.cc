@@ -1,37 +1,11 @@
 #include "kafka/request/state_topic.h"
 
-#include <algorithm>
-#include <map>
-#include <optional>
-
 #include "base/error.h"
 #include "engine/call.h"
 #include "engine/topics/replay.h"
 #include "engine/topics/topic_state.h"
 
 namespace eventlog::inline v1::kafka {
-namespace {
-
-// Collects the newest value of each key during Replay.
-struct NewestValues {
-  std::map<std::string, std::string, std::less<>> values = {};
-  int64_t end = 0;
-
-  int64_t upto() const { return end; }
-  void SkipTo(int64_t offset) { end = std::max(end, offset); }
-  absl::Status ApplyRecord(std::string_view key, std::optional<std::string_view> value,
-                           int64_t offset) {
-    if (value.has_value()) {
-      values.insert_or_assign(std::string(key), std::string(*value));
-    } else {
-      values.erase(std::string(key));
-    }
-    end = offset + 1;
-    return absl::OkStatus();
-  }
-};
-
-}  // namespace
 
 bool StateTopic::HasChanged() const {
   const auto topic = engine_->topics().Find(topic_);
@@ -43,7 +17,7 @@ absl::Status StateTopic::Load(
   const auto topic = engine_->topics().Find(topic_);
   if (!topic.ok()) return absl::OkStatus();  // nothing has been stored yet
   internal::Partition* const partition = (*topic)->partition(0).get();
-  NewestValues kept;
+  internal::NewestValues kept;
   const int64_t end = partition->high_watermark();
   EVENTLOG_RETURN_IF_ERROR(internal::Replay(partition, end, &kept));
   for (const auto& [key, value] : kept.values) EVENTLOG_RETURN_IF_ERROR(apply(key, value));

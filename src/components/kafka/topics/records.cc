@@ -383,7 +383,7 @@ InitProducerIdResponse Records::InitProducerId(const InitProducerIdRequest& requ
   if (request.transactional_id.has_value()) return transactions_->Init(request, version);
   // Always issue a new producer id, because we cannot know whether another producer is using the id
   // in the request.
-  response.producer_id = Producers::NewId(engine_->options().random);
+  response.producer_id = internal::NewProducerId(engine_->options().random);
   response.producer_epoch = 0;
   return response;
 }

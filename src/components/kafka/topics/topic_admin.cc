@@ -198,8 +198,8 @@ CreatePartitionsResponse::Result TopicAdmin::AddPartitions(
     return result;
   }
   if (validate_only) return result;
-  const absl::Status status =
-      engine_->topic_manager()->AlterTopic(wanted.name, {.partitions = wanted.count});
+  const absl::Status status = engine_->topic_manager()->AlterTopic(
+      wanted.name, {.partitions = wanted.count}, {.force = true});  // as Kafka does
   result.error_code = Specific(CodeOfChange(status, engine_), ErrorCode::kInvalidPartitions);
   result.error_message = MessageOf(status);
   return result;

@@ -24,7 +24,6 @@ constexpr int64_t kRecentBytes = 16 << 20;
 // whose timestamps lie in the past.
 constexpr int64_t kMaxOlderBytes = 1 << 30;
 constexpr int64_t kMaxReadBytes = 1 << 20;
-constexpr int32_t kCoordinatorEpoch = 0;  // constant, because there is only one coordinator
 
 // Sequence numbers wrap around to 0 after INT32_MAX.
 int32_t Plus(int32_t sequence, int32_t count) {
@@ -247,7 +246,8 @@ absl::Status Producers::AppendMarker(const std::shared_ptr<internal::TopicState>
   const internal::LogMoment now = topic->engine()->log_time().Now();
   const internal::Call call(topic->engine());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  const auto marker = internal::MarkerBatch(writer, commits, kCoordinatorEpoch, now.wall_ms);
+  const auto marker =
+      internal::MarkerBatch(writer, commits, internal::kCoordinatorEpoch, now.wall_ms);
   EVENTLOG_RETURN_IF_ERROR(
       topic->engine()->appender().AppendEncoded(*topic, partition, marker, now).status());
   NoteMarker(writer, &known->producers[writer.producer_id]);
@@ -289,12 +289,6 @@ std::vector<DescribeProducersResponse::Producer> Producers::Describe(
     }
   }
   return described;
-}
-
-int64_t Producers::NewId(Random* random) {
-  uint64_t id = 0;
-  random->Fill({reinterpret_cast<char*>(&id), sizeof id});
-  return static_cast<int64_t>(id >> 1);
 }
 
 }  // namespace eventlog::inline v1::kafka

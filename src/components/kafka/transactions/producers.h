@@ -15,7 +15,6 @@
 #include "absl/status/statusor.h"
 #include "base/mutex.h"
 #include "engine/topics/topic_state.h"
-#include "eventlog/random.h"
 #include "format/record_batch.h"
 #include "kafka/protocol/cluster_messages.h"
 #include "kafka/protocol/error_code.h"
@@ -52,9 +51,6 @@ class Producers {
       EVENTLOG_LOCKS(mutex_);
   std::vector<DescribeProducersResponse::Producer> Describe(
       const std::shared_ptr<internal::TopicState>& topic, int32_t partition) EVENTLOG_LOCKS(mutex_);
-  // Returns a unique producer id. It is random, because ids from a clock (which may be set back) or
-  // from an in-memory counter could repeat ids that earlier processes have issued.
-  static int64_t NewId(Random* random);
 
  private:
   struct Sent {

@@ -38,6 +38,22 @@ ErrorCode CodeFor(int16_t version, int16_t since, ErrorCode code) {
   return is_new_to_client ? ErrorCode::kInvalidProducerEpoch : code;
 }
 
+ErrorCode CodeOfTransaction(internal::TransactionError error) {
+  switch (error) {
+    case internal::TransactionError::kConcurrentTransactions:
+      return ErrorCode::kConcurrentTransactions;
+    case internal::TransactionError::kProducerFenced:
+      return ErrorCode::kProducerFenced;
+    case internal::TransactionError::kInvalidProducerIdMapping:
+      return ErrorCode::kInvalidProducerIdMapping;
+    case internal::TransactionError::kInvalidTxnState:
+      return ErrorCode::kInvalidTxnState;
+    case internal::TransactionError::kNone:
+      break;
+  }
+  return ErrorCode::kNone;
+}
+
 bool IsUnused(const TransactionalId& id, const internal::LogMoment& now) {
   return !id.is_open() && !id.is_decided() && now.log_ms - id.used().log_ms > kForgetAfterMs;
 }
@@ -45,11 +61,18 @@ bool IsUnused(const TransactionalId& id, const internal::LogMoment& now) {
 }  // namespace
 
 TransactionCoordinator::TransactionCoordinator(internal::Engine* engine, Producers* producers)
-    : engine_(engine),
+    : TransactionLog(&engine->topics()),
+      engine_(engine),
       producers_(producers),
       state_topic_(engine, kTransactionStateTopic),
       is_loaded_(!engine->topics().Find(kTransactionStateTopic).ok()),
-      has_ids_(is_loaded_.load()) {}
+      has_ids_(is_loaded_.load()) {
+  engine_->transaction_expiry()->Suspend();
+}
+
+TransactionCoordinator::~TransactionCoordinator() {
+  if (!engine_->fork_guard().Forked()) engine_->transaction_expiry()->Resume();
+}
 
 // --- recovery
 
@@ -57,64 +80,19 @@ absl::Status TransactionCoordinator::Load() {
   if (is_loaded_.load()) return absl::OkStatus();
   MutexLock loading(&load_mutex_);
   if (is_loaded_.load()) return absl::OkStatus();
-  EVENTLOG_RETURN_IF_ERROR(LoadIds());
-  EVENTLOG_RETURN_IF_ERROR(FindOpen());
+  EVENTLOG_ASSIGN_OR_RETURN(Ids ids, Read());
+  SetIds(ids);
+  has_ids_.store(true);
+  EVENTLOG_RETURN_IF_ERROR(Recover(now(), &ids));
+  SetIds(ids);
   is_loaded_.store(true);
   return absl::OkStatus();
 }
 
-absl::Status TransactionCoordinator::LoadIds() {
-  std::map<std::string, EntryPtr> loaded;
-  EVENTLOG_RETURN_IF_ERROR(
-      state_topic_.Load([&loaded](std::string_view key, std::string_view value) -> absl::Status {
-        auto entry = std::make_shared<Entry>();
-        EVENTLOG_ASSIGN_OR_RETURN(entry->id, TransactionalId::Decode(value));
-        loaded[std::string(key)] = std::move(entry);
-        return absl::OkStatus();
-      }));
-  {
-    MutexLock lock(&mutex_);
-    ids_ = loaded;
-  }
-  has_ids_.store(true);
-  for (const auto& [name, entry] : loaded) {
-    if (!Copy(*entry).is_decided()) continue;
-    EVENTLOG_RETURN_IF_ERROR(WriteMarkersOf(Copy(*entry)));
-    MutexLock lock(&mutex_);
-    entry->id.Complete();
-  }
-  return absl::OkStatus();
-}
-
-void TransactionCoordinator::Resume(const TopicPartition& partition,
-                                    const internal::OpenTransaction& open,
-                                    std::vector<WriterIdentity>* unknown) {
+void TransactionCoordinator::SetIds(const Ids& ids) {
   MutexLock lock(&mutex_);
-  const auto known = std::find_if(ids_.begin(), ids_.end(), [&open](const auto& entry) {
-    return entry.second->id.producer().producer_id == open.producer_id;
-  });
-  if (known == ids_.end()) return unknown->push_back({open.producer_id, 0});
-  known->second->id.Begin(now());
-  known->second->id.Add(partition);
-}
-
-absl::Status TransactionCoordinator::FindOpen() {
-  std::vector<std::string> topics = engine_->topics().Names();
-  for (const std::string& name : topics) {
-    const auto topic = engine_->topics().Find(name);
-    if (!topic.ok()) continue;
-    for (int32_t number = 0; number < std::ssize((*topic)->partitions()); ++number) {
-      const auto& transactions = (*topic)->partition(number)->transactions();
-      if (transactions.first_open() == internal::PartitionTransactions::kNoneOpen) continue;
-      std::vector<WriterIdentity> unknown;
-      for (const auto& open : transactions.state().open) Resume({name, number}, open, &unknown);
-      for (const WriterIdentity& writer : unknown) {
-        EVENTLOG_RETURN_IF_ERROR(
-            producers_->AppendMarker(*topic, number, writer, /*commits=*/false));
-      }
-    }
-  }
-  return absl::OkStatus();
+  ids_.clear();
+  for (const auto& [name, id] : ids) (ids_[name] = std::make_shared<Entry>())->id = id;
 }
 
 void TransactionCoordinator::Reset() {
@@ -146,52 +124,24 @@ int64_t TransactionCoordinator::CommittedMs(const std::string& group,
   return committed.has_value() ? committed->commit_ms : -1;
 }
 
-// Persists the transaction's outcome, together with the current end offset of each of its
-// partitions. Records at or above those offsets belong to the producer's next transaction.
 absl::Status TransactionCoordinator::StoreEnd(const std::string& transactional_id, Entry* entry) {
   TransactionalId id = Copy(*entry);
-  for (const auto& [partition, unknown] : TransactionalId::Partitions(id.partitions())) {
-    const auto topic = FindTopicOf(partition);
-    if (topic == nullptr) continue;  // the topic was deleted concurrently
-    id.SetEnd(partition, {producers_->EndOf(topic, partition.partition), topic->id()});
-  }
   std::vector<internal::OffsetCommits> commits;
   if (id.commits()) {
     commits = id.Offsets([this](const std::string& group, const TopicPartition& partition) {
       return CommittedMs(group, partition);
     });
   }
-  id.ForgetOffsets();
-  EVENTLOG_RETURN_IF_ERROR(state_topic_.PutWith(commits, transactional_id, id.Encode()));
+  EVENTLOG_RETURN_IF_ERROR(StoreOutcome(transactional_id, commits, &id));
   MutexLock lock(&mutex_);
   entry->id = std::move(id);
-  return absl::OkStatus();
-}
-
-absl::Status TransactionCoordinator::WriteMarkersOf(const TransactionalId& id) {
-  const WriterIdentity& writer = id.marker_writer();
-  for (const auto& each : id.partitions()) {
-    const TopicPartition& partition = each.first;
-    const TransactionalId::PartitionEnd& end = each.second;
-    const auto topic = FindTopicOf(partition);
-    if (topic == nullptr || (end.topic_id >= 0 && end.topic_id != topic->id())) continue;
-    const internal::PartitionTransactions state =
-        topic->partition(partition.partition)->transactions().state();
-    const bool is_open = std::any_of(state.open.begin(), state.open.end(), [&](const auto& open) {
-      return open.producer_id == writer.producer_id && open.first_offset < end.offset;
-    });
-    // The partition already has its marker, or the transaction wrote no records to it.
-    if (!is_open) continue;
-    EVENTLOG_RETURN_IF_ERROR(
-        producers_->AppendMarker(topic, partition.partition, writer, id.commits()));
-  }
   return absl::OkStatus();
 }
 
 absl::Status TransactionCoordinator::Finish(const std::string& transactional_id, Entry* entry) {
   if (!Copy(*entry).is_decided()) return absl::OkStatus();
   EVENTLOG_RETURN_IF_ERROR(StoreEnd(transactional_id, entry));
-  EVENTLOG_RETURN_IF_ERROR(WriteMarkersOf(Copy(*entry)));
+  EVENTLOG_RETURN_IF_ERROR(WriteMissingMarkers(Copy(*entry)));
   MutexLock lock(&mutex_);
   entry->id.Complete();
   return absl::OkStatus();
@@ -271,20 +221,14 @@ InitProducerIdResponse TransactionCoordinator::Init(const InitProducerIdRequest&
   const bool is_new = code == ErrorCode::kInvalidProducerIdMapping;
   if (code != ErrorCode::kNone && !is_new) return refuse(code);
   code = Change(name, Persistence::kCreated, [&](TransactionalId* id) {
-    const ErrorCode begun = id->Init(known, request.transaction_timeout_ms, now(), new_id());
+    const ErrorCode begun =
+        CodeOfTransaction(id->Init(known, request.transaction_timeout_ms, now(), new_id()));
     if (begun != ErrorCode::kNone) return begun;
     response.producer_id = id->producer().producer_id;
     response.producer_epoch = id->producer().producer_epoch;
     return begun;
   });
   return refuse(code);
-}
-
-std::shared_ptr<internal::TopicState> TransactionCoordinator::FindTopicOf(
-    const TopicPartition& partition) const {
-  auto found = engine_->topics().Find(partition.topic);
-  const bool exists = found.ok() && (*found)->FindPartition(partition.partition).ok();
-  return exists ? *std::move(found) : nullptr;
 }
 
 AddPartitionsToTxnResponse TransactionCoordinator::AddPartitions(
@@ -301,7 +245,8 @@ AddPartitionsToTxnResponse TransactionCoordinator::AddPartitions(
         !unknown.empty()
             ? ErrorCode::kOperationNotAttempted
             : Change(wanted.transactional_id, Persistence::kInMemory, [&](TransactionalId* id) {
-                const ErrorCode checked = id->Check({wanted.producer_id, wanted.producer_epoch});
+                const ErrorCode checked =
+                    CodeOfTransaction(id->Check({wanted.producer_id, wanted.producer_epoch}));
                 if (checked != ErrorCode::kNone || wanted.verify_only) return checked;
                 id->Begin(now());
                 for (const auto& topic : wanted.topics) {
@@ -337,7 +282,8 @@ AddOffsetsToTxnResponse TransactionCoordinator::AddOffsets(const AddOffsetsToTxn
                                                            int16_t version) {
   const ErrorCode code =
       Change(request.transactional_id, Persistence::kInMemory, [&](TransactionalId* id) {
-        const ErrorCode checked = id->Check({request.producer_id, request.producer_epoch});
+        const ErrorCode checked =
+            CodeOfTransaction(id->Check({request.producer_id, request.producer_epoch}));
         if (checked != ErrorCode::kNone) return checked;
         id->Begin(now());
         id->Add(PartitionOfOffsets());
@@ -356,7 +302,8 @@ ErrorCode TransactionCoordinator::CommitOffsets(const TxnOffsetCommitRequest& re
   if (!good.ok()) return CodeOf(good);
   const ErrorCode code =
       Change(request.transactional_id, Persistence::kStored, [&](TransactionalId* id) {
-        const ErrorCode checked = id->Check({request.producer_id, request.producer_epoch});
+        const ErrorCode checked =
+            CodeOfTransaction(id->Check({request.producer_id, request.producer_epoch}));
         if (checked != ErrorCode::kNone) return checked;
         if (version < kCommitAdds && !id->Has(PartitionOfOffsets())) {
           return version >= kCommitKnowsAbortable ? ErrorCode::kTransactionAbortable
@@ -382,9 +329,9 @@ EndTxnResponse TransactionCoordinator::End(const EndTxnRequest& request, int16_t
   EndTxnResponse response;
   const ErrorCode code =
       Change(request.transactional_id, Persistence::kInMemory, [&](TransactionalId* id) {
-        const ErrorCode ended =
+        const ErrorCode ended = CodeOfTransaction(
             id->End({request.producer_id, request.producer_epoch}, request.committed,
-                    version >= kEndRaisesEpoch, now(), new_id());
+                    version >= kEndRaisesEpoch, now(), new_id()));
         if (ended != ErrorCode::kNone) return ended;
         response.producer_id = id->producer().producer_id;
         response.producer_epoch = id->producer().producer_epoch;
@@ -436,7 +383,7 @@ ErrorCode TransactionCoordinator::Admit(const std::string& transactional_id,
   const auto found = ids_.find(transactional_id);
   if (found == ids_.end()) return ErrorCode::kInvalidProducerIdMapping;
   TransactionalId* const id = &found->second->id;
-  const ErrorCode code = id->Check(producer);
+  const ErrorCode code = CodeOfTransaction(id->Check(producer));
   if (code == ErrorCode::kProducerFenced) return ErrorCode::kInvalidProducerEpoch;
   if (code != ErrorCode::kNone) return code;
   if (id->is_decided() || (version < kProduceAdds && !id->Has(partition))) {
@@ -470,16 +417,14 @@ void TransactionCoordinator::Expire() {
     MutexLock lock(&mutex_);
     for (const auto& [name, entry] : ids_) {
       const TransactionalId& id = entry->id;
-      const bool is_late = id.is_open() && at.log_ms - id.started().log_ms > id.timeout_ms();
-      if ((is_late && !entry->is_hidden) || id.is_decided()) late.push_back(name);
+      if ((id.IsExpired(at) && !entry->is_hidden) || id.is_decided()) late.push_back(name);
       if (IsUnused(id, at)) unused.push_back(name);
     }
   }
   for (const std::string& name : unused) Forget(name);
   for (const std::string& name : late) {
     Change(name, Persistence::kInMemory, [&](TransactionalId* id) {
-      const bool is_late = id->is_open() && at.log_ms - id->started().log_ms > id->timeout_ms();
-      if (is_late) id->Fence(new_id());
+      if (id->IsExpired(at)) id->Fence(new_id());
       return ErrorCode::kNone;
     });
   }

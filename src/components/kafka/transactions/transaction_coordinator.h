@@ -17,22 +17,26 @@
 #include "absl/status/status.h"
 #include "base/mutex.h"
 #include "engine/engine.h"
+#include "engine/transactions/transaction_log.h"
 #include "kafka/protocol/cluster_messages.h"
 #include "kafka/protocol/data_messages.h"
 #include "kafka/protocol/transaction_messages.h"
 #include "kafka/request/state_topic.h"
 #include "kafka/transactions/producers.h"
-#include "kafka/transactions/transactional_id.h"
 
 namespace eventlog::inline v1::kafka {
+
+using internal::TransactionalId;
 
 // The first Produce version in which each transaction has its own epoch (KIP-890).
 inline constexpr int16_t kProduceAdds = 12;
 
 // Thread-safe. All functions may block on disk I/O, except Admit and HasPendingOffset.
-class TransactionCoordinator {
+class TransactionCoordinator : private internal::TransactionLog {
  public:
+  // Suspends the engine's TransactionExpiry for the lifetime of this object.
   TransactionCoordinator(internal::Engine* engine, Producers* producers);
+  ~TransactionCoordinator() override;
 
   // Loads the state that earlier processes have stored, and writes any missing markers. The other
   // functions call it if necessary.
@@ -106,8 +110,6 @@ class TransactionCoordinator {
   ErrorCode Change(const std::string& transactional_id, Persistence kept,
                    absl::FunctionRef<ErrorCode(TransactionalId*)> change)
       EVENTLOG_LOCKS(load_mutex_) EVENTLOG_LOCKS(mutex_);
-  // Returns the partition's topic, or null if the partition does not exist.
-  std::shared_ptr<internal::TopicState> FindTopicOf(const TopicPartition& partition) const;
   ErrorCode WriteMarker(const TopicPartition& partition, const internal::WriterIdentity& writer,
                         bool commits);
   // Deletes the transactional id, unless it has been used again since Expire selected it.
@@ -116,14 +118,18 @@ class TransactionCoordinator {
   // markers.
   absl::Status Finish(const std::string& transactional_id, Entry* entry) EVENTLOG_LOCKS(mutex_);
   absl::Status StoreEnd(const std::string& transactional_id, Entry* entry) EVENTLOG_LOCKS(mutex_);
-  absl::Status WriteMarkersOf(const TransactionalId& id);
-  absl::Status LoadIds() EVENTLOG_LOCKS(mutex_);
-  // Finds the transactions that are open in the partitions, and adds each such partition to the
-  // state of its transactional id. Aborts open transactions whose producer has no known
-  // transactional id.
-  absl::Status FindOpen() EVENTLOG_LOCKS(mutex_);
-  void Resume(const TopicPartition& partition, const internal::OpenTransaction& open,
-              std::vector<internal::WriterIdentity>* unknown) EVENTLOG_LOCKS(mutex_);
+  void SetIds(const Ids& ids) EVENTLOG_LOCKS(mutex_);
+  absl::Status Put(absl::Span<const internal::OffsetCommits> commits, std::string_view name,
+                   std::string_view value) override {
+    return state_topic_.PutWith(commits, name, value);
+  }
+  int64_t EndOf(const std::shared_ptr<internal::TopicState>& topic, int32_t partition) override {
+    return producers_->EndOf(topic, partition);
+  }
+  absl::Status AppendMarker(const std::shared_ptr<internal::TopicState>& topic, int32_t partition,
+                            const internal::WriterIdentity& writer, bool commits) override {
+    return producers_->AppendMarker(topic, partition, writer, commits);
+  }
   TransactionalId Copy(const Entry& entry) const EVENTLOG_LOCKS(mutex_) {
     internal::MutexLock lock(&mutex_);
     return entry.id;
@@ -133,7 +139,7 @@ class TransactionCoordinator {
   internal::LogMoment now() const { return engine_->log_time().Now(); }
   // Returns the generator of new producer ids.
   auto new_id() const {
-    return [this] { return Producers::NewId(engine_->options().random); };
+    return [this] { return internal::NewProducerId(engine_->options().random); };
   }
 
   internal::Engine* const engine_;

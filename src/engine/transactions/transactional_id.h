@@ -16,14 +16,26 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "absl/types/span.h"
 #include "base/log_time.h"
-#include "engine/engine.h"
+#include "engine/offsets/offset_records.h"
+#include "eventlog/random.h"
 #include "eventlog/record.h"
 #include "format/record_batch.h"
-#include "kafka/protocol/error_code.h"
 
-namespace eventlog::inline v1::kafka {
+namespace eventlog::inline v1::internal {
+
+// Why a producer's request is rejected. Kafka's error codes have the same names.
+enum class TransactionError {
+  kNone,
+  kConcurrentTransactions,
+  kProducerFenced,
+  kInvalidProducerIdMapping,
+  kInvalidTxnState,
+};
+
+// Returns a unique producer id. It is random, because ids from a clock (which may be set back) or
+// from an in-memory counter could repeat ids that earlier processes have issued.
+int64_t NewProducerId(Random* random);
 
 class TransactionalId {
  public:
@@ -47,12 +59,16 @@ class TransactionalId {
   // Returns Kafka's name for the state.
   std::string_view StateName() const;
   static bool IsStateName(std::string_view name);
-  const internal::WriterIdentity& producer() const { return producer_; }
+  const WriterIdentity& producer() const { return producer_; }
   int32_t timeout_ms() const { return timeout_ms_; }
   // Returns when the open transaction began.
-  const internal::LogMoment& started() const { return started_; }
-  const internal::LogMoment& used() const { return used_; }
+  const LogMoment& started() const { return started_; }
+  const LogMoment& used() const { return used_; }
   bool is_open() const { return state_ == State::kOngoing; }
+  // Whether a transaction is open, and has exceeded its timeout.
+  bool IsExpired(const LogMoment& now) const {
+    return is_open() && now.log_ms - started_.log_ms > timeout_ms_;
+  }
   bool is_decided() const {
     return state_ == State::kPrepareCommit || state_ == State::kPrepareAbort;
   }
@@ -62,14 +78,14 @@ class TransactionalId {
   // Initializes a producer. `known` is its previous id and epoch, if it had any. Returns
   // kProducerFenced if a newer producer exists, and kConcurrentTransactions if a transaction is
   // open.
-  ErrorCode Init(const internal::WriterIdentity& known, int32_t timeout_ms,
-                 const internal::LogMoment& now, NewId new_id);
+  TransactionError Init(const WriterIdentity& known, int32_t timeout_ms, const LogMoment& now,
+                        NewId new_id);
   // Returns kInvalidProducerIdMapping or kProducerFenced unless `producer` is the current one.
-  ErrorCode Check(const internal::WriterIdentity& producer) const;
+  TransactionError Check(const WriterIdentity& producer) const;
 
   // --- the transaction
   // Begins a transaction unless one is open.
-  void Begin(const internal::LogMoment& now);
+  void Begin(const LogMoment& now);
   const Partitions& partitions() const { return partitions_; }
   void Add(const TopicPartition& partition) { partitions_.try_emplace(partition); }
   // Whether the partition was added to the transaction, or may have been before a restart.
@@ -78,24 +94,24 @@ class TransactionalId {
   }
   // Returns the time of a group's last commit for a partition; negative if there is none.
   using CommittedMs = absl::FunctionRef<int64_t(const std::string&, const TopicPartition&)>;
-  void AddOffsets(const internal::OffsetCommits& commits, CommittedMs committed_ms);
+  void AddOffsets(const OffsetCommits& commits, CommittedMs committed_ms);
   // Whether the transaction has a pending offset for this group and partition.
   bool HasOffset(const std::string& group, const TopicPartition& partition) const {
     return offsets_.contains({group, partition});
   }
   // Returns the pending offsets to commit. Omits partitions for which the group has committed
   // another offset since AddOffsets.
-  std::vector<internal::OffsetCommits> Offsets(CommittedMs committed_ms) const;
+  std::vector<OffsetCommits> Offsets(CommittedMs committed_ms) const;
   // Decides whether the transaction commits or aborts. Afterwards is_decided() is true, unless the
   // call is a retry after a lost response. If `raises_epoch` is set, the producer epoch is raised,
   // so that delayed batches of this transaction are rejected. On failure, returns kInvalidTxnState
   // or the errors of Check.
-  ErrorCode End(const internal::WriterIdentity& producer, bool commits, bool raises_epoch,
-                const internal::LogMoment& now, NewId new_id);
+  TransactionError End(const WriterIdentity& producer, bool commits, bool raises_epoch,
+                       const LogMoment& now, NewId new_id);
   // Aborts the transaction and fences its producer.
   void Fence(NewId new_id);
   // Returns the producer id and epoch to write in the markers. Valid once the outcome is decided.
-  const internal::WriterIdentity& marker_writer() const { return marker_writer_; }
+  const WriterIdentity& marker_writer() const { return marker_writer_; }
   void SetEnd(const TopicPartition& partition, const PartitionEnd& end) {
     partitions_[partition] = end;
   }
@@ -134,13 +150,13 @@ class TransactionalId {
   void Decide(State state, bool raises_epoch, NewId new_id);
 
   State state_ = State::kEmpty;
-  internal::WriterIdentity producer_ = {};
+  WriterIdentity producer_ = {};
   // the producer id and epoch before the epoch was last raised
-  internal::WriterIdentity previous_ = {};
-  internal::WriterIdentity marker_writer_ = {};
+  WriterIdentity previous_ = {};
+  WriterIdentity marker_writer_ = {};
   int32_t timeout_ms_ = 0;
-  internal::LogMoment started_ = {};
-  internal::LogMoment used_ = {};
+  LogMoment started_ = {};
+  LogMoment used_ = {};
   Partitions partitions_;
   // Set after a restart, when partitions_ may be incomplete: partitions that were added to the
   // transaction but have no records yet are not persisted.
@@ -148,4 +164,4 @@ class TransactionalId {
   std::map<OffsetKey, Offset> offsets_;
 };
 
-}  // namespace eventlog::inline v1::kafka
+}  // namespace eventlog::inline v1::internal

@@ -1,4 +1,4 @@
-#include "kafka/transactions/transactional_id.h"
+#include "engine/transactions/transactional_id.h"
 
 #include <algorithm>
 #include <iterator>
@@ -9,14 +9,10 @@
 #include "format/preamble.h"
 #include "format/transactions.h"
 
-namespace eventlog::inline v1::kafka {
+namespace eventlog::inline v1::internal {
 namespace {
 
-using internal::AppendLe;
-using internal::AppendString;
-using internal::WriterIdentity;
-
-constexpr char kWhat[] = "transactional id";
+constexpr char kIdInErrors[] = "transactional id";
 // The highest epoch given to a producer. INT16_MAX is reserved for the markers that end the last
 // transaction of a producer id.
 constexpr int16_t kLastEpoch = INT16_MAX - 1;
@@ -29,7 +25,7 @@ void AppendPartition(std::string* to, const TopicPartition& partition) {
   AppendLe(to, partition.partition);
 }
 
-TopicPartition ReadPartition(internal::ByteReader* reader) {
+TopicPartition ReadPartition(ByteReader* reader) {
   TopicPartition partition;
   partition.topic = reader->ReadString();
   partition.partition = reader->Read<int32_t>();
@@ -41,7 +37,7 @@ void AppendWriter(std::string* to, const WriterIdentity& writer) {
   AppendLe(to, writer.producer_epoch);
 }
 
-WriterIdentity ReadWriter(internal::ByteReader* reader) {
+WriterIdentity ReadWriter(ByteReader* reader) {
   WriterIdentity writer;
   writer.producer_id = reader->Read<int64_t>();
   writer.producer_epoch = reader->Read<int16_t>();
@@ -49,6 +45,12 @@ WriterIdentity ReadWriter(internal::ByteReader* reader) {
 }
 
 }  // namespace
+
+int64_t NewProducerId(Random* random) {
+  uint64_t id = 0;
+  random->Fill({reinterpret_cast<char*>(&id), sizeof id});
+  return static_cast<int64_t>(id >> 1);
+}
 
 std::string_view TransactionalId::StateName() const {
   return kStateNames[static_cast<std::size_t>(state_)];
@@ -67,38 +69,38 @@ void TransactionalId::RaiseEpoch(NewId new_id) {
   }
 }
 
-ErrorCode TransactionalId::Init(const WriterIdentity& known, int32_t timeout_ms,
-                                const internal::LogMoment& now, NewId new_id) {
-  if (is_open()) return ErrorCode::kConcurrentTransactions;
+TransactionError TransactionalId::Init(const WriterIdentity& known, int32_t timeout_ms,
+                                       const LogMoment& now, NewId new_id) {
+  if (is_open()) return TransactionError::kConcurrentTransactions;
   // The producer may send a producer id and epoch even though its transactional id has expired
   // here. It is then treated as a new producer.
   const bool resumes = known.producer_id >= 0 && producer_.producer_id >= 0;
   const bool is_retry = resumes && known == previous_;  // retry after a lost response
-  if (resumes && !is_retry && known != producer_) return ErrorCode::kProducerFenced;
+  if (resumes && !is_retry && known != producer_) return TransactionError::kProducerFenced;
   if (!is_retry) RaiseEpoch(new_id);
   if (!resumes) previous_ = {};  // A new producer has no previous epoch from which it could retry.
   may_have_more_ = false;
   timeout_ms_ = timeout_ms;
   used_ = now;
   state_ = State::kEmpty;
-  return ErrorCode::kNone;
+  return TransactionError::kNone;
 }
 
-ErrorCode TransactionalId::Check(const WriterIdentity& producer) const {
+TransactionError TransactionalId::Check(const WriterIdentity& producer) const {
   if (producer.producer_id < 0 || producer.producer_id != producer_.producer_id) {
-    return ErrorCode::kInvalidProducerIdMapping;
+    return TransactionError::kInvalidProducerIdMapping;
   }
-  return producer == producer_ ? ErrorCode::kNone : ErrorCode::kProducerFenced;
+  return producer == producer_ ? TransactionError::kNone : TransactionError::kProducerFenced;
 }
 
-void TransactionalId::Begin(const internal::LogMoment& now) {
+void TransactionalId::Begin(const LogMoment& now) {
   used_ = now;
   if (is_open()) return;
   state_ = State::kOngoing;
   started_ = now;
 }
 
-void TransactionalId::AddOffsets(const internal::OffsetCommits& commits, CommittedMs committed_ms) {
+void TransactionalId::AddOffsets(const OffsetCommits& commits, CommittedMs committed_ms) {
   for (const TopicPartitionOffset& offset : commits.offsets) {
     const TopicPartition partition = {offset.topic, offset.partition};
     offsets_[{commits.group, partition}] = {offset.offset, offset.leader_epoch,
@@ -107,8 +109,8 @@ void TransactionalId::AddOffsets(const internal::OffsetCommits& commits, Committ
   }
 }
 
-std::vector<internal::OffsetCommits> TransactionalId::Offsets(CommittedMs committed_ms) const {
-  std::vector<internal::OffsetCommits> commits;
+std::vector<OffsetCommits> TransactionalId::Offsets(CommittedMs committed_ms) const {
+  std::vector<OffsetCommits> commits;
   for (const auto& [key, offset] : offsets_) {
     // Skip the offset if the group has committed since it was added. Compare the commit times for
     // equality, not order, because the wall clock may have been set back.
@@ -121,22 +123,23 @@ std::vector<internal::OffsetCommits> TransactionalId::Offsets(CommittedMs commit
   return commits;
 }
 
-ErrorCode TransactionalId::End(const WriterIdentity& producer, bool commits, bool raises_epoch,
-                               const internal::LogMoment& now, NewId new_id) {
+TransactionError TransactionalId::End(const WriterIdentity& producer, bool commits,
+                                      bool raises_epoch, const LogMoment& now, NewId new_id) {
   const bool was_committed = state_ == State::kPrepareCommit || state_ == State::kCompleteCommit;
   const bool was_aborted = state_ == State::kPrepareAbort || state_ == State::kCompleteAbort;
   const bool has_ended = was_committed || was_aborted;
   // A request with the epoch of the ended transaction is a retry after a lost response.
   if (has_ended && producer == (raises_epoch ? previous_ : producer_)) {
-    return (commits ? was_committed : was_aborted) ? ErrorCode::kNone : ErrorCode::kInvalidTxnState;
+    return (commits ? was_committed : was_aborted) ? TransactionError::kNone
+                                                   : TransactionError::kInvalidTxnState;
   }
-  const ErrorCode code = Check(producer);
-  if (code != ErrorCode::kNone) return code;
+  const TransactionError code = Check(producer);
+  if (code != TransactionError::kNone) return code;
   const bool is_nothing = !is_open();
-  if (is_nothing && (commits || !raises_epoch)) return ErrorCode::kInvalidTxnState;
+  if (is_nothing && (commits || !raises_epoch)) return TransactionError::kInvalidTxnState;
   used_ = now;
   Decide(commits ? State::kPrepareCommit : State::kPrepareAbort, raises_epoch, new_id);
-  return ErrorCode::kNone;
+  return TransactionError::kNone;
 }
 
 void TransactionalId::Fence(NewId new_id) {
@@ -167,7 +170,7 @@ void TransactionalId::Complete() {
 //   offset i64 | leader_epoch i32 | before_ms i64 | metadata (u32 length, bytes)
 std::string TransactionalId::Encode() const {
   std::string bytes;
-  AppendLe(&bytes, internal::kTransactionalIdVersion);
+  AppendLe(&bytes, kTransactionalIdVersion);
   AppendLe(&bytes, static_cast<uint8_t>(state_));
   AppendWriter(&bytes, producer_);
   AppendWriter(&bytes, previous_);
@@ -194,10 +197,9 @@ std::string TransactionalId::Encode() const {
 }
 
 absl::StatusOr<TransactionalId> TransactionalId::Decode(std::string_view bytes) {
-  internal::ByteReader reader(bytes);
-  EVENTLOG_RETURN_IF_ERROR(
-      internal::ReadVersion(&reader, kWhat, internal::kTransactionalIdVersion));
-  const auto version = internal::ByteReader(bytes).Read<uint16_t>();
+  ByteReader reader(bytes);
+  EVENTLOG_RETURN_IF_ERROR(ReadVersion(&reader, kIdInErrors, kTransactionalIdVersion));
+  const auto version = ByteReader(bytes).Read<uint16_t>();
   TransactionalId id;
   id.may_have_more_ = true;
   const auto state = reader.Read<uint8_t>();
@@ -209,18 +211,18 @@ absl::StatusOr<TransactionalId> TransactionalId::Decode(std::string_view bytes) 
   id.used_.log_ms = reader.Read<int64_t>();
   if (!reader.ok() || state >= std::size(kStateNames) || id.producer_.producer_id < 0 ||
       id.producer_.producer_epoch < 0) {
-    return internal::Corrupt(kWhat,
-                             "the stored transaction state or producer id is truncated or invalid");
+    return Corrupt(kIdInErrors,
+                   "the stored transaction state or producer id is truncated or invalid");
   }
   id.state_ = static_cast<State>(state);
   id.started_ = id.used_;
-  for (const auto& end : internal::ReadTransactionEnds(&reader, version)) {
+  for (const auto& end : ReadTransactionEnds(&reader, version)) {
     id.partitions_[{std::string(end.topic), end.partition}] = {end.offset, end.topic_id};
   }
   const auto offset_count = reader.Read<uint32_t>();
   if (!reader.ok() || offset_count > reader.remaining() / kMinOffsetBytes) {
-    return internal::Corrupt(
-        kWhat, "the number of pending offsets does not fit the size of the stored record");
+    return Corrupt(kIdInErrors,
+                   "the number of pending offsets does not fit the size of the stored record");
   }
   for (uint32_t i = 0; i < offset_count; ++i) {
     OffsetKey key;
@@ -234,9 +236,9 @@ absl::StatusOr<TransactionalId> TransactionalId::Decode(std::string_view bytes) 
     id.offsets_[std::move(key)] = std::move(offset);
   }
   if (!reader.ok() || reader.remaining() != 0) {
-    return internal::Corrupt(kWhat, "the stored record is truncated or has trailing bytes");
+    return Corrupt(kIdInErrors, "the stored record is truncated or has trailing bytes");
   }
   return id;
 }
 
-}  // namespace eventlog::inline v1::kafka
+}  // namespace eventlog::inline v1::internal
