@@ -27,7 +27,7 @@ hash_of_all() {
   {
     clang-tidy-14 --version
     printf '%s\n' "$@" "${command[@]}" "${files[@]}"
-    cat "$0" .clang-tidy tests/.clang-tidy "${files[@]}"
+    cat "$0" "${0%/*}"/plugin/*.cc .clang-tidy tests/.clang-tidy "${files[@]}"
   } | sed "s|$PWD/||g" | sha256sum | cut -d' ' -f1
 }
 
@@ -36,7 +36,7 @@ if [ -n "$hash" ] && [ -e "$passed/$hash" ]; then
   touch "$passed/$hash"
   exit
 fi
-clang-tidy-14 --quiet -p "$build" "$@"
+clang-tidy-14 --quiet --load="$build/plugin/libskip_system_headers.so" -p "$build" "$@"
 # A file may have changed while it was read.
 if [ -n "$hash" ] && [ "$(hash_of_all "$@" 2>/dev/null)" = "$hash" ]; then
   mkdir -p "$passed"

@@ -2,8 +2,8 @@
 # Sourced by ./dev. Runs clang-tidy on whole folders, and the linters of other languages.
 
 # tidy_folder <sources of one folder>: writes a file that includes them all, and prints clang-tidy's
-# arguments for it. The checks traverse all of Abseil and Catch2 for each input file, which takes
-# longer than a whole folder of our code. The file is named after one of the sources, because
+# arguments for it. Parsing Abseil and Catch2 for each input file would take
+# longer than checking a whole folder of our code. The file is named after one of the sources, because
 # clang-tidy uses the compile command of the closest name.
 tidy_folder() {
   local file like=$1
@@ -121,16 +121,19 @@ tidy() {
     tidy_rust
   fi
   need_base
-  need git clang-14 clang-tidy-14 libmbedtls-dev
+  need git clang-14 clang-tidy-14 libclang-14-dev llvm-14-dev libmbedtls-dev
   # Configure with tests, whose compile commands are needed too. Nothing is built.
   with_pythons clang
   quietly cmake --preset clang -DEVENTLOG_BUILD_TESTS=ON -DEVENTLOG_UNITY=OFF
+  CXX=clang++-14 quietly cmake -G Ninja -S tests/checks/tidy/plugin -B build-clang/plugin
+  quietly cmake --build build-clang/plugin
   if [ $# -gt 0 ]; then
     printf '%s\n' "$@"
   else
     # The code in misuse/ is wrong on purpose, and each source in cmake_package/ is an executable.
-    # The folders windows/ need other headers; `./dev systems layers` checks them.
+    # The folders windows/ and the plugin need other headers; `./dev systems layers` checks the former.
     tidy_folders $(find src tests packages/python-library -name '*.cc' -not -path '*/misuse/*' \
-      -not -path 'tests/system/cmake_package/*' -not -path '*/windows/*' | sort | $select)
+      -not -path 'tests/system/cmake_package/*' -not -path '*/windows/*' \
+      -not -path 'tests/checks/tidy/plugin/*' | sort | $select)
   fi | xargs -r -P "$jobs" -L 1 tests/checks/tidy/clang_tidy.sh build-clang
 }
