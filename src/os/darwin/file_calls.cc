@@ -68,7 +68,7 @@ int ReserveSpace(int fd, int64_t offset, int64_t bytes, bool* /*may_share_blocks
   return -1;
 }
 
-void StartFileWriteback(int /*fd*/) {}  // macOS has no such call
+void StartFileWriteback(int /*fd*/, int64_t /*dirty_from*/) {}  // macOS has no such call
 
 int DropFileCache(int fd) {
   struct stat status;

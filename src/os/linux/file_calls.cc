@@ -88,6 +88,9 @@ int ReserveSpace(int fd, int64_t offset, int64_t bytes, bool* may_share_blocks) 
     if (RetryOnEintr([&] { return fallocate(fd, mode, offset, step); }) == 0) {
       offset += step;
       bytes -= step;
+    } else if (errno == ENOSYS || errno == EPERM) {  // a sandbox does not allow the call
+      errno = EOPNOTSUPP;
+      return -1;
     } else if (errno != EOPNOTSUPP || !std::exchange(*may_share_blocks, false)) {
       return -1;
     }
@@ -95,9 +98,16 @@ int ReserveSpace(int fd, int64_t offset, int64_t bytes, bool* may_share_blocks) 
   return 0;
 }
 
-// Without a flag that waits, the call leaves write errors for the next fdatasync to report.
-void StartFileWriteback(int fd) {
-  RetryOnEintr([fd] { return sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE); });
+// Neither call waits, so both leave write errors for the next fdatasync to report. overlayfs
+// ignores sync_file_range, but forwards the advice. That also evicts the clean pages in its range,
+// so the range starts at the first dirty byte.
+void StartFileWriteback(int fd, int64_t dirty_from) {
+  struct statfs system;
+  if (fstatfs(fd, &system) == 0 && std::cmp_equal(system.f_type, OVERLAYFS_SUPER_MAGIC)) {
+    static_cast<void>(posix_fadvise(fd, dirty_from, 0, POSIX_FADV_DONTNEED));
+  } else {
+    RetryOnEintr([=] { return sync_file_range(fd, dirty_from, 0, SYNC_FILE_RANGE_WRITE); });
+  }
 }
 
 int DropFileCache(int fd) {

@@ -18,8 +18,8 @@ namespace eventlog::inline v1::internal {
 int SyncFileData(int fd);
 int SyncDirectoryEntries(int fd);
 int SyncFileSystem(int fd);
-// Implements File::StartWriteback.
-void StartFileWriteback(int fd);
+// Implements File::StartWriteback, for a file that has no dirty bytes before `dirty_from`.
+void StartFileWriteback(int fd, int64_t dirty_from);
 
 // Implements File::Allocate, or fails with EOPNOTSUPP. `*may_share_blocks` starts as true, and
 // caches for the next call whether the file can share disk blocks with a copy.

@@ -53,6 +53,9 @@ absl::Status PosixFile::WriteAt(int64_t offset, absl::Span<const std::string_vie
   if (end > size_limit_.load(std::memory_order_relaxed)) {
     EVENTLOG_RETURN_IF_ERROR(CheckSize("write", end));
   }
+  if (offset < dirty_from_.load(std::memory_order_relaxed)) {
+    dirty_from_.store(offset, std::memory_order_relaxed);
+  }
   for (std::size_t skip = 0;;) {  // bytes of the first piece that are already written
     while (!pieces.empty() && skip >= pieces.front().size()) {
       skip -= pieces.front().size();
@@ -93,6 +96,7 @@ absl::Status PosixFile::Truncate(int64_t bytes) {
 }
 
 absl::Status PosixFile::SyncData() {
+  dirty_from_.store(INT64_MAX, std::memory_order_relaxed);
   return SyncFileData(fd_.get()) == 0 ? absl::OkStatus() : AsFailure(Error("sync"));
 }
 
@@ -102,7 +106,10 @@ absl::StatusOr<int64_t> PosixFile::Size() {
   return status.st_size;
 }
 
-void PosixFile::StartWriteback() { StartFileWriteback(fd_.get()); }
+void PosixFile::StartWriteback() {
+  const int64_t dirty_from = dirty_from_.exchange(INT64_MAX, std::memory_order_relaxed);
+  if (dirty_from != INT64_MAX) StartFileWriteback(fd_.get(), dirty_from);
+}
 
 absl::Status PosixFile::DropCache() {
   return DropFileCache(fd_.get()) == 0 ? absl::OkStatus() : Error("advise");

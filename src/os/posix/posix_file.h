@@ -45,7 +45,9 @@ class PosixFile final : public File {
   const std::string path_;
   const bool writable_;
   std::atomic<int64_t> size_limit_{0};  // cached value of RLIMIT_FSIZE
-  bool may_share_blocks_ = true;        // for ReserveSpace
+  // The lowest position written since the last fsync or writeback. A hint, so races do no harm.
+  std::atomic<int64_t> dirty_from_{INT64_MAX};
+  bool may_share_blocks_ = true;  // for ReserveSpace
   absl::Span<char> mapping_;
 };
 

@@ -17,6 +17,7 @@
 
 #include "core/io/file_io.h"
 #include "eventlog/errors.h"
+#include "eventlog/eventlog.h"
 #include "support/catch.h"
 #include "support/child_process.h"
 #include "support/mappable_temp_dir.h"
@@ -27,6 +28,8 @@ namespace {
 std::atomic<int> interruptions{0};              // calls that are still to fail with EINTR
 std::atomic<std::size_t> most_bytes{SIZE_MAX};  // limit for one read or write
 std::atomic<int> drops{0};                      // calls that drop a whole file's pages
+std::atomic<off_t> dropped_from{-1};            // where the last dropped range starts
+std::atomic<int> fallocate_error{0};
 
 bool Interrupted() {
   if (interruptions == 0) return false;
@@ -58,6 +61,10 @@ int fdatasync(int fd) { return Interrupted() ? -1 : static_cast<int>(syscall(SYS
 int fsync(int fd) { return Interrupted() ? -1 : static_cast<int>(syscall(SYS_fsync, fd)); }
 
 int fallocate(int fd, int mode, off_t offset, off_t bytes) {
+  if (fallocate_error != 0) {
+    errno = fallocate_error;
+    return -1;
+  }
   return Interrupted() ? -1 : static_cast<int>(syscall(SYS_fallocate, fd, mode, offset, bytes));
 }
 
@@ -69,6 +76,7 @@ int ftruncate(int fd, off_t bytes) noexcept(noexcept(ftruncate(0, 0))) {
 int posix_fadvise(int fd, off_t offset, off_t bytes,
                   int advice) noexcept(noexcept(posix_fadvise(0, 0, 0, 0))) {
   if (offset == 0 && bytes == 0 && advice == POSIX_FADV_DONTNEED) ++drops;
+  if (advice == POSIX_FADV_DONTNEED) dropped_from = offset;
   return syscall(SYS_fadvise64, fd, offset, bytes, advice) == 0 ? 0 : errno;
 }
 
@@ -212,6 +220,46 @@ TEST_CASE("without fallocate, Allocate extends the file with zeros", "[io]") {
   });
   if (answer == kSkipped) {
     WARN("no ramfs here: skipped");
+    return;
+  }
+  CHECK(answer == 0);
+}
+
+TEST_CASE("a log works in a sandbox that forbids fallocate", "[io]") {
+  const MappableTempDir directory;
+  const Durability durability = GENERATE(Durability::kDisk, Durability::kProcess);
+  fallocate_error = GENERATE(ENOSYS, EPERM);
+  auto log = Log::Open({.directory = directory / "log"});
+  auto topic = log.ok() ? log->OpenTopic("t", {.durability = durability}) : log.status();
+  absl::Status status = topic.ok() ? topic->Append({.value = "v"}).status() : topic.status();
+  if (status.ok()) status = log->Close();
+  fallocate_error = 0;
+  CHECK(status.ToString() == "OK");
+}
+
+TEST_CASE("on overlayfs, StartWriteback advises the kernel about the dirty bytes only", "[io]") {
+  const TempDir directory;
+  for (const char* name : {"lower", "upper", "work", "merged"}) {
+    REQUIRE(FileSystem::Posix()->CreateDirectory(directory / name).ok());
+  }
+  const std::string layers = "lowerdir=" + directory / "lower" +
+                             ",upperdir=" + directory / "upper" + ",workdir=" + directory / "work";
+  const int answer = RunInChild([&] {
+    if (unshare(CLONE_NEWNS) != 0 || mount("", "/", "", MS_REC | MS_PRIVATE, nullptr) != 0 ||
+        mount("none", (directory / "merged").c_str(), "overlay", 0, layers.c_str()) != 0) {
+      return kSkipped;
+    }
+    const std::string_view bytes = "bytes";
+    const auto file = MakeFile(FileSystem::Posix(), directory / "merged/a", "synced");
+    if (file == nullptr || !file->SyncData().ok()) return 1;
+    if (!file->WriteAt(9000, {&bytes, 1}).ok() || !file->WriteAt(8192, {&bytes, 1}).ok()) return 2;
+    file->StartWriteback();
+    if (dropped_from.exchange(-1) != 8192) return 3;
+    file->StartWriteback();
+    return dropped_from == -1 ? 0 : 4;
+  });
+  if (answer == kSkipped) {
+    WARN("no overlayfs here: skipped");
     return;
   }
   CHECK(answer == 0);
