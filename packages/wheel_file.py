@@ -44,6 +44,7 @@ def write_wheel(
 ) -> None:
     """`release` is like "name-1.0", `python` like "py3-none". `info` goes to .dist-info; `programs` get mode 755."""
     folder = f"{release}.dist-info"
+    platforms = sorted(platforms)  # as PEP 425 requires
     tags = "".join(f"Tag: {python}-{platform}\n" for platform in platforms)
     entries = {**files, **{f"{folder}/{name}": data for name, data in info.items()}}
     entries[f"{folder}/WHEEL"] = f"Wheel-Version: 1.0\nGenerator: eventlog\nRoot-Is-Purelib: false\n{tags}".encode()

@@ -2,6 +2,7 @@
 
 import email
 import os
+import runpy
 import shutil
 import subprocess
 import sys
@@ -16,6 +17,13 @@ from processes import ROOT
 
 RELEASE = f"eventlog_db-{eventlog.__version__}"
 PACKAGE = ROOT / "packages/python-library"
+
+
+def test_the_platform_tags_of_a_wheel_are_sorted(tmp_path: Path) -> None:
+    packages = runpy.run_path(str(ROOT / "packages/wheel_file.py"))
+    packages["write_wheel"](tmp_path, "a-1", "py3-none", packages["static_platforms"]("x86_64"), files={}, info={})
+    (wheel,) = tmp_path.iterdir()
+    assert wheel.name == "a-1-py3-none-manylinux2014_x86_64.manylinux_2_17_x86_64.musllinux_1_1_x86_64.whl"
 
 
 @pytest.fixture(scope="module")
