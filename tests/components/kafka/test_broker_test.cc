@@ -264,6 +264,36 @@ TEST_CASE("the HTTP control API injects faults, lists requests and resets the br
   }
 }
 
+TEST_CASE("recorded requests contain no credentials", "[kafka]") {
+  TestBroker broker;
+  Client client(broker.address());
+  const std::string secret = "topsecret";
+  const auto changes = [&](const std::string& name) {
+    IncrementalAlterConfigsRequest request;
+    request.resources = {{.name = "t", .configs = {{.name = name, .value = secret}}}};
+    return request;
+  };
+  for (const char* name : {"ssl.key.password", "sasl.jaas.config", "ssl.keystore.key"}) {
+    client.Call<AlterConfigsResponse>(changes(name), 1);
+  }
+  AlterUserScramCredentialsRequest users;
+  users.upsertions = {{"ann", ScramMechanism::kSha256, 4096, {"salt"}, {secret}}};
+  client.Call<AlterUserScramCredentialsResponse>(users, 0);
+  client.Call<AlterConfigsResponse>(changes("retention.ms"), 1);
+  client.Call<SaslAuthenticateResponse>(SaslAuthenticateRequest{{secret}}, 1);
+  int status = 0;
+  const nlohmann::json requests = Http(broker.address(), "GET /requests", "", &status);
+  std::vector<std::string> values;
+  for (const auto& [path, value] :
+       requests.flatten().get<std::map<std::string, nlohmann::json>>()) {
+    if (path.ends_with("/value") || path.ends_with("_password") || path.ends_with("/auth_bytes")) {
+      values.push_back(value.get<std::string>());
+    }
+  }
+  const std::string hidden = "[hidden]";
+  CHECK(values == std::vector{hidden, hidden, hidden, hidden, secret, hidden});
+}
+
 TEST_CASE("recorded Produce requests include their records, and Reset recreates initial topics",
           "[kafka]") {
   const auto broker = *TestBroker::Start({}, {{"t", {.partitions = 3}}});

@@ -1,9 +1,11 @@
 #include "kafka/request/request_json.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "format/record_views.h"
 #include "kafka/protocol/batch.h"
@@ -38,6 +40,20 @@ OrderedJson RecordsToJson(std::string_view sent) {
     }
   }
   return records;
+}
+
+bool IsSecretConfig(const OrderedJson& name) {
+  if (!name.is_string()) return false;
+  const std::string lower = absl::AsciiStrToLower(name.get<std::string>());
+  const auto is_in_name = [&](std::string_view part) { return lower.find(part) != lower.npos; };
+  constexpr std::string_view kParts[] = {"password", "secret", "jaas", "keystore.key", "user.info"};
+  return std::any_of(std::begin(kParts), std::end(kParts), is_in_name);
+}
+
+// Whether this field of a struct holds a credential. `earlier` has the fields that precede it.
+bool IsCredential(std::string_view field, const OrderedJson& earlier) {
+  if (field == "auth_bytes" || field == "salted_password") return true;
+  return field == "value" && earlier.contains("name") && IsSecretConfig(earlier["name"]);
 }
 
 // Collects the fields of a message with their names.
@@ -91,7 +107,9 @@ class JsonWriter final : public FieldVisitor {
       json_.push_back(std::move(value));
     } else {
       const std::size_t end = names_.find(',');
-      json_[std::string(names_.substr(0, end))] = std::move(value);
+      const std::string field(names_.substr(0, end));
+      if (!value.is_null() && IsCredential(field, json_)) value = "[hidden]";
+      json_[field] = std::move(value);
       names_.remove_prefix(end == std::string_view::npos ? names_.size() : end + 2);
     }
   }
