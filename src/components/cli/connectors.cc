@@ -6,6 +6,7 @@
 #include "eventlog/errors.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
+#include "text/escape.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
@@ -62,8 +63,9 @@ absl::StatusOr<bool> CheckConnectors(const pipeline::Pipeline& pipeline, Output*
   for (const pipeline::Plan& plan : pipeline.connectors) {
     const absl::Status checked = plan.check();
     all = all && checked.ok();
-    EVENTLOG_RETURN_IF_ERROR(output->Append(fmt::format(
-        "[{}] {}\n", plan.name, checked.ok() ? "is fine" : std::string(checked.message()))));
+    EVENTLOG_RETURN_IF_ERROR(
+        output->Append(fmt::format("[{}] {}\n", text::OnOneLine(plan.name),
+                                   checked.ok() ? "is fine" : std::string(checked.message()))));
   }
   return all;
 }

@@ -13,6 +13,7 @@
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "text/dead_job_json.h"
+#include "text/escape.h"
 #include "text/time_text.h"
 
 namespace eventlog::inline v1::cli {
@@ -50,10 +51,12 @@ std::string TextOfDeadJob(const DeadJob& dead) {
       "id: {}\ntopic: {}, partition {}, offset {}\ntimestamp: {}\ntries: {}\n", dead.job.id,
       dead.topic, dead.job.partition, dead.job.offset,
       text::TimeText(absl::ToUnixMillis(dead.letter.timestamp)), dead.job.delivery_count);
-  if (dead.letter.key.has_value()) text += fmt::format("key: {}\n", *dead.letter.key);
+  if (dead.letter.key.has_value())
+    text += fmt::format("key: {}\n", text::OnOneLine(*dead.letter.key));
   for (const Header& header : dead.letter.headers.view()) {
     if (header.key.starts_with("__")) continue;
-    text += fmt::format("header {}: {}\n", header.key, header.value.view());
+    text += fmt::format("header {}: {}\n", text::OnOneLine(header.key),
+                        text::OnOneLine(header.value.view()));
   }
   text += fmt::format("value: {}\nreason: {}\n", dead.letter.value.value_or(""), dead.job.outcome);
   return dead.details.empty() ? text : text + dead.details + "\n";

@@ -7,6 +7,7 @@
 #include "fmt/format.h"
 #include "format/watermark_note.h"
 #include "inspect/log_file.h"
+#include "text/escape.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
@@ -72,7 +73,9 @@ absl::StatusOr<int> Dump::operator()(const internal::CatalogFile& catalog) const
                                  catalog.topics.size()));
   for (const internal::CatalogTopic& topic : catalog.topics) {
     std::string configs;
-    for (const auto& [key, value] : topic.configs) configs += fmt::format(", {}={}", key, value);
+    for (const auto& [key, value] : topic.configs) {
+      configs += text::OnOneLine(fmt::format(", {}={}", key, value));
+    }
     EVENTLOG_RETURN_IF_ERROR(Print("topic {}: {} uuid {}, partitions {}, created_ms {}{}\n",
                                    topic.id, Quoted(topic.name), topic.uuid.ToString(),
                                    topic.partitions, topic.created_ms, configs));

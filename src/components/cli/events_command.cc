@@ -12,6 +12,7 @@
 #include "cli/result.h"
 #include "cli/table.h"
 #include "fmt/format.h"
+#include "text/escape.h"
 #include "text/event_store_json.h"
 #include "text/time_text.h"
 
@@ -73,8 +74,8 @@ absl::Status ReportMatches(const EventStore& store, const std::vector<Erasure>& 
       return absl::NotFoundError("no event has the " + TextOfErasure(erasure) +
                                  "; nothing was erased");
     }
-    EVENTLOG_RETURN_IF_ERROR(
-        output->Append(fmt::format("{}: {} events\n", TextOfErasure(erasure), count)));
+    EVENTLOG_RETURN_IF_ERROR(output->Append(
+        fmt::format("{}: {} events\n", text::OnOneLine(TextOfErasure(erasure)), count)));
   }
   return absl::OkStatus();
 }
@@ -150,10 +151,10 @@ absl::StatusOr<int> RunEventsRead(const EventsReadCommand& command, Output* outp
     } else {
       const std::vector<std::string_view> views = event.tags();
       const std::vector<std::string> tags(views.begin(), views.end());
-      line =
-          fmt::format("{}  {}  {}  {}  [{}]  {}\n", event.position(), TextOfTime(event.timestamp()),
-                      event.stream().empty() ? "-" : event.stream(), event.type(),
-                      absl::StrJoin(tags, " "), event.data());
+      line = fmt::format(
+          "{}  {}  {}  {}  [{}]  {}\n", event.position(), TextOfTime(event.timestamp()),
+          event.stream().empty() ? "-" : text::OnOneLine(event.stream()),
+          text::OnOneLine(event.type()), text::OnOneLine(absl::StrJoin(tags, " ")), event.data());
     }
     return output->Append(line);
   };

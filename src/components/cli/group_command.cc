@@ -14,6 +14,7 @@
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "inspect/log_ends.h"
+#include "text/escape.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
@@ -48,7 +49,7 @@ std::string GroupText(const std::string& group, const std::vector<GroupPosition>
                std::to_string(committed.offset), TextOf(end), TextOf(lag),
                std::to_string(committed.leader_epoch), committed.metadata});
   }
-  return fmt::format("{}\n{}", group, table.ToString());
+  return fmt::format("{}\n{}", text::OnOneLine(group), table.ToString());
 }
 
 nlohmann::ordered_json GroupJson(const std::string& group,

@@ -16,6 +16,7 @@
 #include "eventlog/log.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
+#include "text/escape.h"
 #include "text/record_json.h"
 #include "text/time_text.h"
 
@@ -156,7 +157,8 @@ absl::StatusOr<int> RunQueueJob(const JobCommand& command, Output* output) {
   const std::string& outcome = found.job.outcome;
   return PrintReport(
       command.json ? JsonReport(JsonOfJob(found))
-                   : TableOfJobs({found}) + (outcome.empty() ? "" : "outcome: " + outcome + "\n"),
+                   : TableOfJobs({found}) +
+                         (outcome.empty() ? "" : "outcome: " + text::OnOneLine(outcome) + "\n"),
       output);
 }
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/str_split.h"
 #include "cli/output.h"
 #include "eventlog/errors.h"
 #include "eventlog/status_macros.h"
@@ -62,10 +63,9 @@ absl::StatusOr<Log> OpenLog(LogOptions options, LogAccess log_access) {
   EVENTLOG_ASSIGN_OR_RETURN(Log log, log_access == LogAccess::kShared
                                          ? OpenSharedIfPossible(options)
                                          : Log::Open(options));
-  std::string losses = LossesIn(log.recovery_report(), options.recovery_mode);
-  if (!losses.empty()) {
-    losses.pop_back();
-    Note(losses);
+  const std::string losses = LossesIn(log.recovery_report(), options.recovery_mode);
+  for (const absl::string_view line : absl::StrSplit(losses, '\n', absl::SkipEmpty())) {
+    Note(std::string(line));
   }
   return log;
 }

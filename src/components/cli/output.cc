@@ -62,7 +62,7 @@ absl::Status Output::Flush() {
 void Note(const std::string& text) {
   Output output(STDERR_FILENO);
   // Ignore write errors, because there is nowhere else to report them.
-  if (output.Append("eventlog: " + text + "\n").ok()) output.Flush().IgnoreError();
+  if (output.Append("eventlog: " + text::OnOneLine(text) + "\n").ok()) output.Flush().IgnoreError();
 }
 
 }  // namespace eventlog::inline v1::cli

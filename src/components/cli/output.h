@@ -46,7 +46,7 @@ class Output {
   absl::Status error_;
 };
 
-// Prints "eventlog: text" on standard error.
+// Prints "eventlog: text" on standard error, as one line (see text::OnOneLine).
 void Note(const std::string& text);
 
 }  // namespace eventlog::inline v1::cli

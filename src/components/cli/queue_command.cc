@@ -13,6 +13,7 @@
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "inspect/stored_log.h"
+#include "text/escape.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
@@ -49,7 +50,7 @@ std::string PlainText(const std::string& queue, const std::vector<StoredLog::Que
     table.Add({state.topic, std::to_string(state.partition), std::to_string(state.waiting),
                std::to_string(state.held), std::to_string(state.failed)});
   }
-  std::string text = fmt::format("{}\n{}", queue, table.ToString());
+  std::string text = fmt::format("{}\n{}", text::OnOneLine(queue), table.ToString());
   if (dead_letters > 0) {
     text += fmt::format("dead letters: {} in {}\n", dead_letters, DeadLetter::TopicOf(queue));
   }

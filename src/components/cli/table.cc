@@ -5,6 +5,7 @@
 
 #include "cli/shorten.h"
 #include "fmt/format.h"
+#include "text/escape.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
@@ -14,6 +15,11 @@ bool IsNumber(const std::string& cell) {
 }
 
 }  // namespace
+
+void Table::Add(std::vector<std::string> row) {
+  for (std::string& cell : row) cell = text::OnOneLine(cell);
+  rows_.push_back(std::move(row));
+}
 
 std::string Table::ToString(std::size_t max_columns) const {
   const std::size_t columns = rows_[0].size();
@@ -52,7 +58,7 @@ std::string NameReport(const std::string& kind, const std::vector<std::string>& 
   std::string lines;
   auto list = nlohmann::ordered_json::array();
   for (const std::string& name : names) {
-    lines += name + "\n";
+    lines += text::OnOneLine(name) + "\n";
     list.push_back({{kind, name}});
   }
   return json ? JsonReport(list) : lines;

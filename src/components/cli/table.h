@@ -16,12 +16,11 @@ namespace eventlog::inline v1::cli {
 class Table {
  public:
   explicit Table(std::vector<std::string> heading) { rows_.push_back(std::move(heading)); }
-  // Adds a row, which must have as many cells as the heading.
-  void Add(std::vector<std::string> row) { rows_.push_back(std::move(row)); }
+  // Adds a row, which must have as many cells as the heading. Escapes them with text::OnOneLine.
+  void Add(std::vector<std::string> row);
   bool empty() const { return rows_.size() == 1; }
   // Returns one line for the heading and one per row. If lines would be wider than `max_columns`,
-  // the cells of the first column are shortened. In that case, those cells must be UTF-8 without
-  // control characters.
+  // the cells of the first column are shortened.
   std::string ToString(std::size_t max_columns = std::string::npos) const;
 
  private:

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "absl/strings/str_replace.h"
 #include "cli/shorten.h"
 #include "cli/table.h"
 #include "fmt/format.h"
@@ -23,13 +22,6 @@ void KeepWhatFits(int rows, LogRates* rates) {
   const std::size_t groups = std::min(rates->groups.size(), std::max(room / 2, room - topics));
   rates->groups.resize(groups);
   rates->topics.resize(std::min(topics, room - groups));
-}
-
-// Escapes line breaks and control characters, because names are untrusted.
-std::string OnOneLine(const std::string& name) {
-  std::string line = absl::StrReplaceAll(name, {{"\n", "\\n"}, {"\t", "\\t"}});
-  text::ShowControls(0, &line);
-  return line;
 }
 
 std::string RateText(double per_second) {
@@ -66,15 +58,16 @@ std::string TopText(const std::string& directory, LogRates rates,
   }
   Table topics({"topic", "partitions", "records", "a second"});
   for (const LogRates::Topic& topic : rates.topics) {
-    topics.Add({OnOneLine(topic.name), std::to_string(topic.partitions),
-                std::to_string(topic.records), RateText(topic.appended_per_second)});
+    topics.Add({topic.name, std::to_string(topic.partitions), std::to_string(topic.records),
+                RateText(topic.appended_per_second)});
   }
   Table groups({"group", "behind", "a second", "caught up"});
   for (const LogRates::Group& group : rates.groups) {
-    groups.Add({OnOneLine(group.name), std::to_string(group.behind),
-                RateText(group.done_per_second), LeftText(group.left)});
+    groups.Add({group.name, std::to_string(group.behind), RateText(group.done_per_second),
+                LeftText(group.left)});
   }
-  std::string text = Shorten(OnOneLine(directory), columns - std::min(columns, sums.size() - 1));
+  std::string text =
+      Shorten(text::OnOneLine(directory), columns - std::min(columns, sums.size() - 1));
   text += sums;
   if (!topics.empty()) text += "\n" + topics.ToString(columns);
   if (!groups.empty()) text += "\n" + groups.ToString(columns);

@@ -16,6 +16,7 @@
 #include "fmt/format.h"
 #include "format/growth_history.h"
 #include "inspect/stored_log.h"
+#include "text/escape.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
@@ -49,7 +50,8 @@ auto ConfigsOf(internal::CatalogTopic topic) {
 std::string TopicText(const internal::CatalogTopic& topic,
                       const std::vector<PartitionSize>& sizes) {
   std::string text = fmt::format("{}\n  partitions: {}\n", topic.name, topic.partitions);
-  for (const auto& [key, value] : ConfigsOf(topic)) text += fmt::format("  {}: {}\n", key, value);
+  for (const auto& [key, value] : ConfigsOf(topic))
+    text += fmt::format("  {}: {}\n", text::OnOneLine(key), text::OnOneLine(value));
   for (std::size_t i = 0; i < sizes.size(); ++i) {
     text += fmt::format("  partition {}: log_start_offset {} end_offset {} records {} bytes {}\n",
                         i, sizes[i].log_start_offset, sizes[i].end_offset, sizes[i].records,

@@ -133,7 +133,7 @@ absl::StatusOr<Pipeline> ReadPipeline(const std::string& file) {
   if (parsed.table().empty())
     errors.emplace_back("the file has no [table], so it defines no connector");
   if (errors.empty()) return pipeline;
-  return absl::InvalidArgumentError(file + ": " + absl::StrJoin(errors, "\n"));
+  return absl::InvalidArgumentError(file + ": " + absl::StrJoin(errors, "; "));
 }
 
 }  // namespace eventlog::inline v1::pipeline

@@ -46,7 +46,7 @@ constexpr Layer kLayers[] = {
     {"connect/postgres", 11, "base io text"},
     {"connect/mysql", 11, "base io format group text"},
     {"connect/sqlite", 11, "base io os/posix connect text"},
-    {"connect/http", 11, "base curl io text"},
+    {"connect/http", 11, "base curl format io text"},
     {"streams", 10, "base"},
     {"event_store", 10, "base"},
     {"continuous_backup", 10, "base io format segment partition catalog group inspect backup"},
@@ -70,7 +70,7 @@ constexpr Layer kLayers[] = {
     {"kafka", 18},
     {"wasm", 19,
      "base io engine net kafka/console kafka/http kafka/request kafka/security kafka/topics"},
-    {"cli/mirror", 19, "base cli"},
+    {"cli/mirror", 19, "base cli text"},
     {"cli", 18,
      "base io format backup group inspect catalog multiprocess net text pipeline kafka/console "
      "kafka/topics event_store"},

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "components/cli/tool.h"
+#include "eventlog/event_store.h"
 #include "eventlog/log.h"
 #include "support/catch.h"
 
@@ -91,6 +92,48 @@ TEST_CASE("the CLI escapes control characters in stored data when writing to a t
   const std::string message = on_terminal({"group", "describe", log, clear + "x"}, STDERR_FILENO);
   CHECK(message.find("\\u001b[2Jx") != std::string::npos);
   CHECK(message.find('\x1b') == std::string::npos);
+}
+
+TEST_CASE("a name cannot start a new line or reorder the text of a report", "[cli]") {
+  const TempDir directory;
+  // LF, tab, NEL, LS, PS, and the twelve bidirectional controls.
+  const std::string controls =
+      "\n\t\xc2\x85\xe2\x80\xa8\xe2\x80\xa9\xd8\x9c\xe2\x80\x8e\xe2\x80\x8f\xe2\x80\xaa"
+      "\xe2\x80\xab\xe2\x80\xac\xe2\x80\xad\xe2\x80\xae\xe2\x81\xa6\xe2\x81\xa7\xe2\x81\xa8\xe2\x81"
+      "\xa9";
+  const std::string name = "a" + controls + "z";
+  const std::string shown = R"(a\n\t\u0085\u2028\u2029\u061c\u200e\u200f\u202a\u202b\u202c\u202d)"
+                            R"(\u202e\u2066\u2067\u2068\u2069z)";
+  const std::string log = MakeLog(directory, "v\n");
+  {
+    Log open = *Log::Open({.directory = log});
+    REQUIRE(open.AlterOffsets(name, {{"t", 0, 1}}).ok());
+    const EventStore store = *EventStore::Open(open, "e");
+    REQUIRE(store.Append({{name, name, "data", {name}}}).ok());
+  }
+  for (const Arguments& command :
+       std::vector<Arguments>{{"group", "list", log},
+                              {"group", "describe", log, name},
+                              {"group", "describe", log, name + "!"},
+                              {"stats", log},
+                              {"top", log, "-n", "1", "-d", "0.1"},
+                              {"events", "streams", log, "e"},
+                              {"events", "tags", log, "e"},
+                              {"events", "read", log, "e"},
+                              {"events", "erase", log, "e", "--tag", name},
+                              {"events", "erasures", log, "e"}}) {
+    const ToolResult result = RunTool(command);
+    const std::string printed = result.out + result.err;
+    INFO(command[0] << " " << command[1] << ": " << printed);
+    CHECK(printed.find(shown) != std::string::npos);
+    CHECK(printed.find("\xe2\x81\xa9") == std::string::npos);
+  }
+  CHECK(RunTool({"group", "list", log, "--json"}).out.find("\xe2\x81\xa9") != std::string::npos);
+  const std::string value =
+      RunToolOnTerminal({"consume", MakeLog(directory, "\xe2\x80\xae\xe2\x80\xac\n"), "t"},
+                        STDOUT_FILENO)
+          .out;
+  CHECK(value.ends_with("\\u202e\\u202c\r\n"));
 }
 
 TEST_CASE("consume --format json is equivalent to --json", "[cli]") {

@@ -16,6 +16,7 @@
 #include "eventlog/kafka_mirror.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
+#include "text/escape.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
@@ -42,7 +43,7 @@ absl::StatusOr<KafkaMirrorOptions> OptionsOf(const MirrorCommand& command) {
 
 absl::StatusOr<int> ListObstacles(const std::vector<std::string>& obstacles, Output* output) {
   for (const std::string& obstacle : obstacles) {
-    EVENTLOG_RETURN_IF_ERROR(output->Append(obstacle + "\n"));
+    EVENTLOG_RETURN_IF_ERROR(output->Append(text::OnOneLine(obstacle) + "\n"));
   }
   if (!obstacles.empty()) return kExitFailed;
   return PrintReport("the cluster takes everything\n", output);
