@@ -45,7 +45,8 @@ struct S3SinkOptions {
 
 // Returns a sink that writes gzip-compressed JSON Lines. Each line is a record as printed by
 // `eventlog consume --json`, except that values that are JSON objects or arrays are embedded as
-// JSON. `eventlog produce --json --from-archive` restores their exact bytes.
+// JSON. `eventlog produce --json --from-archive` restores their exact bytes. A restored log reuses
+// offsets, so the records that it appends also have "restore_epoch": their leader epoch.
 //
 //   PREFIX/orders/date=2026-12-21/0-00000000000000004711-GUIFn6hJRsmhSoE7jLOAbQ.json.gz
 //

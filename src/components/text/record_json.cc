@@ -107,7 +107,7 @@ absl::Status ReadMember(const std::string& name, std::string_view text, RecordDi
     if (!to->force && text != "false") {
       return absl::InvalidArgumentError("\"force\" must be true or false");
     }
-  } else if (name != "topic" && name != "offset") {
+  } else if (name != "topic" && name != "offset" && name != "restore_epoch") {
     return absl::InvalidArgumentError(fmt::format(
         "unknown record field \"{}\" (expected key, value, headers, partition or timestamp)",
         name));
@@ -190,6 +190,7 @@ void AppendJson(const RecordFields& record, std::string* to, JsonValue value) {
   to->append("{\"topic\":");
   AppendBytes(record.topic, to);
   absl::StrAppend(to, ",\"partition\":", record.partition, ",\"offset\":", record.offset);
+  if (record.restore_epoch > 0) absl::StrAppend(to, ",\"restore_epoch\":", record.restore_epoch);
   absl::StrAppend(to, ",\"timestamp\":\"", TimeText(record.timestamp_ms),
                   "\",\"timestamp_ms\":", record.timestamp_ms, ",\"key\":");
   AppendBytes(record.key, to);

@@ -26,6 +26,7 @@ struct RecordFields {
   BytesView key = {};
   BytesView value = {};
   HeadersView headers = {};
+  int32_t restore_epoch = 0;  // written only if it is positive; see S3Sink
 };
 RecordFields FieldsOf(const RecordView& record);
 RecordFields FieldsOf(const Record& record);

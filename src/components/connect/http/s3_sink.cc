@@ -18,6 +18,7 @@
 #include "connect/http/s3_bucket.h"
 #include "eventlog/clock.h"
 #include "fmt/format.h"
+#include "format/leader_epoch.h"
 #include "text/json_text.h"
 #include "text/record_json.h"
 
@@ -138,7 +139,10 @@ class S3Task final : public SinkTask {
     const absl::Duration received = Clock::System()->Monotonic();
     for (const Record& record : records) {
       line.clear();
-      text::AppendJson(text::FieldsOf(record), &line, text::JsonValue::kAsJson);
+      text::RecordFields fields = text::FieldsOf(record);
+      if (internal::IsRestoredEpoch(record.leader_epoch))
+        fields.restore_epoch = record.leader_epoch;
+      text::AppendJson(fields, &line, text::JsonValue::kAsJson);
       line.push_back('\n');
       EVENTLOG_RETURN_IF_ERROR(
           Add({record.topic, record.partition},
@@ -227,8 +231,7 @@ class S3Task final : public SinkTask {
   void WarnOfDivergence(std::string_view name, int64_t offset) {
     warning_ = fmt::format(
         "s3://{}{} differs from the log at offset {}, probably because the log was restored; the "
-        "object is kept and the log's records go to other objects; set a new prefix to keep the "
-        "two histories apart",
+        "object is kept and the log's records go to other objects",
         options_.bucket, name, offset);
   }
 

@@ -19,7 +19,9 @@
 #include "eventlog/s3_sink.h"
 #include "support/catch.h"
 #include "support/log_files.h"
+#include "support/paths.h"
 #include "support/temp_dir.h"
+#include "text/record_json.h"
 
 namespace eventlog::test {
 namespace {
@@ -370,13 +372,45 @@ TEST_CASE("the S3 sink does not overwrite objects whose records differ from a re
   CHECK_THAT(archive.CatchUp(), Contains("differs from the log at offset 1"));
   CHECK(archive.Contents() == Strings{"abc", "x"});
   archive.Restore({"y"});
-  CHECK_THAT(archive.CatchUp(), Contains("set a new prefix"));
+  CHECK_THAT(archive.CatchUp(), Contains("differs from the log at offset 0"));
   CHECK(archive.Contents() == Strings{"y", "abc", "x"});
   CHECK(archive.bucket.Names()[0].ends_with("/0-00000000000000000000.2.json.gz"));
   // A crash after that upload does not duplicate it.
   archive.Restore({"y", "z"});
   archive.CatchUp();
   CHECK(archive.Contents() == Strings{"y", "abc", "z", "x"});
+}
+
+TEST_CASE("the documented re-import keeps the records of a restored log after those that it lost",
+          "[http_sinks]") {
+  const TempDir directory;
+  Archive archive;
+  const auto open = [&](const std::string& name) {
+    archive.log = *Log::Open({.directory = directory / name});
+    archive.topic = *archive.log.OpenTopic("clicks");
+  };
+  open("log");
+  archive.AppendAll({"a"});
+  REQUIRE(archive.log.Backup(directory / "backup").ok());
+  archive.AppendAll({"b", "c", "d"});
+  archive.CatchUp();
+  REQUIRE(Log::Restore(directory / "backup", directory / "restored").ok());
+  open("restored");
+  archive.AppendAll({"x", "y"});
+  archive.CatchUp();
+  std::string lines;
+  for (const auto& [name, object] : archive.bucket.Copy()) lines += Unzip(object);
+  WriteFileText(directory / "lines", lines);
+  const std::string sort = "LC_ALL=C sort -t: -k5,5n -k4,4n";
+  REQUIRE_THAT(ReadFileText(SourcePath("docs/howto/s3.md")), Contains(sort + " |"));
+  const std::string path = directory / "lines";
+  REQUIRE(std::system((sort + " -o " + path + " " + path).c_str()) == 0);
+  std::istringstream sorted(ReadFileText(path));
+  std::string values;
+  for (std::string line; std::getline(sorted, line);) {
+    values += text::FromJson(line).value().record.value.value();
+  }
+  CHECK(values == "abcdxy");
 }
 
 TEST_CASE("the S3 sink catches up without uploading if a restored log is behind the bucket",
