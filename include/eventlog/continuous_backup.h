@@ -132,7 +132,8 @@ struct StoreRestoreOptions {
   // Selects the newest restore point at or before this time. Default: the newest of all.
   absl::Time at = absl::InfiniteFuture();
   // Makes the restored log the only one that can continue the backup, in a new generation. A backup
-  // that is still running is fenced. Default: nothing is written to the store.
+  // that is still running is fenced. If `at` selects an older point, that state is stored again
+  // as the newest one. Default: nothing is written to the store.
   bool resume = false;
   // Called on the calling thread with the bytes that are restored so far, and their total.
   std::function<void(int64_t bytes, int64_t total_bytes)> on_progress = {};

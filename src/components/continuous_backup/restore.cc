@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "backup/restore_target.h"
+#include "base/error.h"
 #include "base/mutex.h"
 #include "base/validation_errors.h"
 #include "catalog/checkpoint_file.h"
@@ -36,6 +37,7 @@ class StoreRestore {
   absl::Status RestoreLog();
   absl::Status RestoreTopic();
   absl::Status TakeOverStore(const std::string& staging);
+  absl::Status StoreAsNewest(const std::string& staging) const;
 
   const StoreRestoreOptions& options_;
   Mutex warning_mutex_;
@@ -92,7 +94,26 @@ absl::Status StoreRestore::TakeOverStore(const std::string& staging) {
   EVENTLOG_ASSIGN_OR_RETURN(Checkpoint checkpoint, ReadCheckpoint(file_system, staging));
   EVENTLOG_ASSIGN_OR_RETURN(const PointHeader start, PutStartPoint(&store_, prepare));
   checkpoint.leader_epoch = start.leader_epoch;
-  return ReplaceFile(file_system, CheckpointPath(staging), EncodeCheckpoint(checkpoint));
+  EVENTLOG_RETURN_IF_ERROR(
+      ReplaceFile(file_system, CheckpointPath(staging), EncodeCheckpoint(checkpoint)));
+  const bool goes_back = options_.at != absl::InfiniteFuture() && start.previous != point.number;
+  return goes_back ? StoreAsNewest(staging) : absl::OkStatus();
+}
+
+// Stores a restore point of the restored log. Otherwise the abandoned changes would remain the
+// newest state in the store until the application's backup runs.
+absl::Status StoreRestore::StoreAsNewest(const std::string& staging) const {
+  EVENTLOG_ASSIGN_OR_RETURN(ContinuousBackup backup,
+                            ContinuousBackup::Start({.directory = staging,
+                                                     .store = options_.store,
+                                                     .file_system = options_.file_system,
+                                                     .clock = options_.clock}));
+  for (;;) {
+    const absl::Status stored = backup.CatchUp(std::max(options_.retry_period, absl::Seconds(1)));
+    const bool is_uploading = absl::IsDeadlineExceeded(stored) && backup.Describe().error.ok();
+    if (!is_uploading)
+      return Annotate(stored, "cannot store the restored state; repeat the restore");
+  }
 }
 
 absl::Status StoreRestore::RestoreLog() {

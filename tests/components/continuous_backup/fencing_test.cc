@@ -91,6 +91,21 @@ TEST_CASE_METHOD(ShippedLog,
   for (const auto& [time, state] : history) CHECK(RestoredState(time) == state);
 }
 
+TEST_CASE_METHOD(
+    ShippedLog,
+    "the changes that a resumed restore has abandoned do not return in the next restore",
+    "[backup]") {
+  Append("kept");
+  const absl::Time good = Ship();
+  const LogState kept = StateOf(&log);
+  Append("abandoned");
+  Ship();
+  log = Log();
+  backup.Close();
+  Must(Restore({.directory = "log", .at = good, .resume = true}));
+  CHECK(RestoredState() == kept);
+}
+
 TEST_CASE_METHOD(ShippedLog, "only the log that was resumed last can continue the backup",
                  "[backup]") {
   Append("a");
