@@ -128,8 +128,8 @@ absl::Status Restore(const BackupInput& input) {
   EVENTLOG_RETURN_IF_ERROR(
       WithRemedy(run.CopyWith(&copier).status(),
                  "nothing was restored. If the log still exists, repair the backup with `eventlog "
-                 "backup --verify`. Otherwise use another backup, or copy this one and run "
-                 "`eventlog recover --mode skip` on the copy"));
+                 "backup --verify`. Otherwise use another backup, or copy this one, remove "
+                 "the copy's file this-is-a-backup, and run `eventlog recover --mode skip` on it"));
   return target->Publish();
 }
 

@@ -27,8 +27,8 @@ bool IsAmong(std::string_view name, const Names& names) {
 // Whether a backup can contain the file `name` in the directory `parent`, which is relative to the
 // backup's root.
 bool BelongsToBackup(std::string_view parent, std::string_view name) {
-  static constexpr std::string_view kTopNames[] = {"catalog", "checkpoint", "journal", "lock",
-                                                   "segments"};
+  static constexpr std::string_view kTopNames[] = {"catalog", "checkpoint", "journal",
+                                                   "lock",    "segments",   kBackupMarkerName};
   static constexpr std::string_view kSuffixes[] = {".log", ".index", ".timeindex", ".keyindex"};
   if (parent == "segments/") return ParsePartitionDirectoryName(name).has_value();
   if (name.ends_with(kTemporarySuffix)) name.remove_suffix(kTemporarySuffix.size());
@@ -75,6 +75,8 @@ absl::Status RemoveBackupFiles(FileSystem* file_system, const std::string& direc
   EVENTLOG_RETURN_IF_ERROR(RemoveTree(file_system, JournalDirectory(directory), /*depth=*/0));
   EVENTLOG_RETURN_IF_ERROR(RemoveSpares(file_system, CheckpointPath(directory)));
   EVENTLOG_RETURN_IF_ERROR(RemoveSpares(file_system, CatalogPath(directory)));
+  EVENTLOG_RETURN_IF_ERROR(RemoveSpares(file_system, BackupMarkerPath(directory)));
+  EVENTLOG_RETURN_IF_ERROR(RemoveIfExists(file_system, BackupMarkerPath(directory)));
   for (const std::string_view name : kOsMetadataFiles) {
     EVENTLOG_RETURN_IF_ERROR(RemoveIfExists(file_system, fmt::format("{}/{}", directory, name)));
   }

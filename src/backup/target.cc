@@ -6,12 +6,17 @@
 #include "base/error.h"
 #include "catalog/checkpoint_file.h"
 #include "fmt/format.h"
+#include "format/file_names.h"
 #include "format/leader_epoch.h"
 #include "io/durable_file.h"
 #include "io/posix_file_system.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
+
+constexpr std::string_view kMarkerText =
+    "This directory is a backup of an eventlog log. Restore it with `eventlog restore`.\n"
+    "While this file exists, the directory cannot be opened for writing.\n";
 
 absl::Status NotReplaceable(const std::string& directory, std::string_view why) {
   return absl::AlreadyExistsError(fmt::format(
@@ -94,6 +99,7 @@ absl::Status BackupTarget::Prepare(const std::string& source) {
 // Swaps the staging and target directories atomically if the system supports that. Otherwise uses
 // two renames.
 absl::Status BackupTarget::Publish() {
+  EVENTLOG_RETURN_IF_ERROR(ReplaceFile(file_system_, BackupMarkerPath(staging_), kMarkerText));
   std::unique_ptr<File> previous_lock;
   if (has_previous_) {  // a process may have opened the previous backup since Prepare
     EVENTLOG_ASSIGN_OR_RETURN(previous_lock, LockTarget(file_system_, directory_));

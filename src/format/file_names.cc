@@ -87,6 +87,10 @@ std::string LockPath(const std::string& log_directory) { return log_directory + 
 
 std::string SocketPath(const std::string& log_directory) { return log_directory + "/owner.sock"; }
 
+std::string BackupMarkerPath(const std::string& log_directory) {
+  return log_directory + "/" + kBackupMarkerName;
+}
+
 std::string CatalogPath(const std::string& log_directory) { return log_directory + "/catalog"; }
 
 std::string CheckpointPath(const std::string& log_directory) {

@@ -64,6 +64,9 @@ ListedSegments FindSegments(absl::Span<const std::string> file_names);
 std::string LockPath(const std::string& log_directory);
 // The socket on which the owner of a shared log listens.
 std::string SocketPath(const std::string& log_directory);
+// A backup has this file, and a restored log does not.
+inline constexpr char kBackupMarkerName[] = "this-is-a-backup";
+std::string BackupMarkerPath(const std::string& log_directory);
 std::string CatalogPath(const std::string& log_directory);
 std::string CheckpointPath(const std::string& log_directory);
 std::string JournalDirectory(const std::string& log_directory);

@@ -65,6 +65,16 @@ inline Log OpenLog(LogOptions options) {
   return *std::move(log);
 }
 
+// Turns a backup into a log in place, as docs/backup.md describes.
+inline void TurnIntoLog(const std::string& backup, FileSystem* files = FileSystem::Posix()) {
+  REQUIRE(files->Remove(backup + "/this-is-a-backup").ok());
+}
+inline Log OpenBackupAsLog(LogOptions options) {
+  TurnIntoLog(options.directory,
+              options.file_system == nullptr ? FileSystem::Posix() : options.file_system);
+  return OpenLog(std::move(options));
+}
+
 // The values of all records, in order within a partition.
 inline std::vector<std::string> ReadTopic(Log* log, const std::string& topic) {
   std::vector<std::string> values;

@@ -33,7 +33,8 @@ def _check_backup(directory: Path) -> None:
         for value in ("old", "new"):
             log.topic("values").append(value)
             log.backup(directory / "backup", verify=True)
-    with eventlog.open(directory / "backup") as log:
+    eventlog.restore(directory / "backup", directory / "restored")
+    with eventlog.open(directory / "restored") as log:
         _expect([record.text for record in log.read("values")], ["old", "new"])
 
 

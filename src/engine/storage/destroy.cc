@@ -52,6 +52,7 @@ absl::Status DestroyLog(FileSystem* file_system, const std::string& directory) {
   EVENTLOG_RETURN_IF_ERROR(RemoveTree(file_system, JournalDirectory(directory), 0));
   EVENTLOG_RETURN_IF_ERROR(RemoveTree(file_system, ArenaDirectory(directory), 0));
   EVENTLOG_RETURN_IF_ERROR(RemoveIfExists(file_system, SocketPath(directory)));
+  EVENTLOG_RETURN_IF_ERROR(RemoveIfExists(file_system, BackupMarkerPath(directory)));
   EVENTLOG_RETURN_IF_ERROR(RemoveIfExists(file_system, PendingCatalogPath(directory)));
   EVENTLOG_RETURN_IF_ERROR(RemoveSpares(file_system, CatalogPath(directory)));
   EVENTLOG_RETURN_IF_ERROR(RemoveIfExists(file_system, CatalogPath(directory)));

@@ -36,6 +36,7 @@ class LogRecovery {
  private:
   absl::Status SyncDirectories();
   absl::Status Load();
+  absl::Status CheckIsNoBackup() const;
   absl::Status CheckCatalog();
   absl::Status FindOrphans();
   bool HasTracesOfDeletedTopic() const;
@@ -80,8 +81,21 @@ absl::Status LogRecovery::SyncDirectories() {
   return MakeError(ErrorReason::kDurableDataMissing, segments + ": the directory is missing");
 }
 
+// Retention would delete the backup's records, and later backup runs could not replace it.
+absl::Status LogRecovery::CheckIsNoBackup() const {
+  if (!IsBackupEpoch(old_.leader_epoch)) return absl::OkStatus();
+  const std::string marker = BackupMarkerPath(input_.directory);
+  const absl::Status opened = file_system_->OpenFile(marker, FileSystem::Open::kReadOnly).status();
+  if (!opened.ok()) return absl::IsNotFound(opened) ? absl::OkStatus() : opened;
+  return MakeError(ErrorReason::kReadOnly,
+                   fmt::format("cannot open {} for writing: it is a backup. Restore it, or open it "
+                               "read-only. To turn it into a log in place, remove {}",
+                               input_.directory, marker));
+}
+
 absl::Status LogRecovery::Load() {
   EVENTLOG_ASSIGN_OR_RETURN(old_, ReadCheckpoint(file_system_, input_.directory));
+  EVENTLOG_RETURN_IF_ERROR(CheckIsNoBackup());
   input_.time->ContinueFrom(old_.made, old_.clock);
   if (old_.log_id != input_.catalog->log_id()) {
     return MakeError(ErrorReason::kCorruptData,

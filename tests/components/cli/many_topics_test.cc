@@ -76,7 +76,7 @@ TEST_CASE("killing a process that creates 10,000 topics leaves no topic partly c
   CHECK(RunTool({"verify", log}).exit_code == 0);
   CHECK(RunTool({"backup", log, copy}).exit_code == 0);
   CheckTopics({.directory = log}, *made);
-  CheckTopics({.directory = copy}, *made);
+  CheckTopics({.directory = copy, .open_mode = OpenMode::kReadOnly}, *made);
   const std::string listed = RunTool({"topic", "list", log}).out;
   CHECK(std::count(listed.begin(), listed.end(), '\n') >= *made);
 }

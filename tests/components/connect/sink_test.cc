@@ -321,7 +321,8 @@ TEST_CASE("a sink fails instead of skipping new records whose offsets a restored
     REQUIRE(orders.Append({.value = "lost"}).ok());
     REQUIRE(start(&log).CatchUp(absl::ZeroDuration()) == absl::OkStatus());
   }
-  Log log = open("backup");
+  REQUIRE(Log::Restore(directory / "backup", directory / "restored").ok());
+  Log log = open("restored");
   const Topic orders = *log.OpenTopic("orders");
   for (const char* const value : {"2", "3"}) REQUIRE(orders.Append({.value = value}).ok());
   Connector connector = start(&log);

@@ -16,6 +16,7 @@
 #include "kafka/transactions/transaction_coordinator.h"
 #include "support/catch.h"
 #include "support/lab/simulated_disk.h"
+#include "support/worlds.h"
 
 namespace eventlog::kafka {
 namespace {
@@ -102,7 +103,9 @@ class History {
       });
       const absl::Status copied = internal::BackUp(
           {.file_system = &stopping, .log_directory = "/log", .directory = "/copy"});
-      wrong_ = copied.ok() ? CheckRecovery(disk_.AfterKill().get(), "/copy") : copied.ToString();
+      const auto left = disk_.AfterKill();
+      if (copied.ok()) test::TurnIntoLog("/copy", left.get());
+      wrong_ = copied.ok() ? CheckRecovery(left.get(), "/copy") : copied.ToString();
       if (!wrong_.empty()) wrong_ = fmt::format("before call {}: {}", call, wrong_);
     }
     return wrong_;

@@ -337,7 +337,7 @@ TEST_CASE("restoring the database or the log never silently duplicates or skips 
   }
   SECTION("the log is restored") {
     REQUIRE(relay.Close().ok());
-    log = OpenLog({.directory = directory / "backup"});
+    log = OpenBackupAsLog({.directory = directory / "backup"});
     relay = Relay(log, server.connection());
     AwaitError(relay, "or this log was restored from a backup: batch 2");
     server.RunSql(Insert("'c', 'd', 'e'") + "; SELECT setval('eventlog_outbox_batches', 2)");

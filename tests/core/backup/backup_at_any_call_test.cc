@@ -8,6 +8,7 @@
 #include "support/catch.h"
 #include "support/lab/scenarios.h"
 #include "support/lab/simulated_disk.h"
+#include "support/worlds.h"
 
 namespace eventlog::internal {
 namespace {
@@ -23,6 +24,7 @@ std::string CheckBackup(SimulatedDisk* left, test::Oracle oracle, Crash crash, M
   const absl::Status copied =
       BackUp({.file_system = left, .log_directory = Application::kDirectory, .directory = "copy"});
   if (!copied.ok()) return "the backup failed: " + copied.ToString();
+  test::TurnIntoLog("copy", left);
   Application application(clock, /*seed=*/1, [](const test::Fact&) {});
   const absl::Status opened = application.Open(application.Options(left, "copy"));
   return opened.ok() ? oracle.Verify(application.log(), crash, clock->Monotonic())

@@ -61,11 +61,42 @@ TEST_CASE("a backup contains the whole log, and later backups replace it", "[bac
     log.Compact();
     REQUIRE(log.log().Backup(copy + "/").ok());
     CHECK(files->List(root + "backups")->size() == 1);
-    // Opening the backup would turn it into an independent log, so open a copy.
+    // Verify would turn the backup into an independent log, so open a copy.
     const std::string opened = root + "opened" + std::to_string(round);
     REQUIRE(BackUp({.file_system = files, .log_directory = copy, .directory = opened}).ok());
     CopiedLog::Verify(files, opened, log.acknowledged());
   }
+}
+
+TEST_CASE("a backup cannot be opened for writing, and stays replaceable",
+          "[backup][promise:read-only-backup]") {
+  const TempDir place;
+  Log log = test::OpenLog({.directory = place / "log"});
+  REQUIRE(log.OpenTopic("t")->Append({.value = "v"}).ok());
+  const std::string copy = place / "copy";
+  REQUIRE(log.Backup(copy).ok());
+  const auto without_lock = [&] {
+    auto files = AllFiles(FileSystem::Posix(), copy);
+    files.erase(LockPath(copy));
+    return files;
+  };
+  const auto before = without_lock();
+  for (const LogOptions& options :
+       std::vector<LogOptions>{{.directory = copy},
+                               {.directory = copy, .shared = true},
+                               {.directory = copy, .recovery_mode = RecoveryMode::kTruncate}}) {
+    const absl::Status opened = Log::Open(options).status();
+    CHECK(ReasonOf(opened) == ErrorReason::kReadOnly);
+    CHECK_THAT(opened.ToString(), Catch::Contains("it is a backup. Restore it"));
+    CHECK((without_lock() == before));
+  }
+  {
+    Log reader = test::OpenLog({.directory = copy, .open_mode = OpenMode::kReadOnly});
+    CHECK(test::ReadTopic(&reader, "t") == std::vector<std::string>{"v"});
+  }
+  REQUIRE(log.Backup(copy).ok());
+  REQUIRE(Log::Destroy(copy).ok());
+  CHECK_FALSE(std::filesystem::exists(copy));
 }
 
 TEST_CASE("a symlink to the backup directory is preserved", "[backup]") {
@@ -76,7 +107,7 @@ TEST_CASE("a symlink to the backup directory is preserved", "[backup]") {
   std::filesystem::create_symlink("disk", place / "copy");
   for (int i = 0; i < 2; ++i) REQUIRE(log.Backup(place / "copy").ok());
   CHECK(std::filesystem::is_symlink(place / "copy"));
-  Log copy = test::OpenLog({.directory = place / "disk"});
+  Log copy = test::OpenBackupAsLog({.directory = place / "disk"});
   CHECK(test::ReadTopic(&copy, "t") == std::vector<std::string>{"v"});
 }
 
@@ -111,10 +142,12 @@ TEST_CASE("a backup copies segments again if they differ from those in the previ
   append('a');
   REQUIRE(log.Backup("copy").ok());
   // Resume from the early backup, and write records of the same size at the same offsets.
+  test::TurnIntoLog("early", disk.files());
   log = open("early");
   topic = *log.OpenTopic("t");
   append('b');
   REQUIRE(log.Backup("copy", {.force = true}).ok());
+  test::TurnIntoLog("copy", disk.files());
   Log copy = open("copy");
   const auto values = test::ReadTopic(&copy, "t");
   CHECK(values.size() == 30);
@@ -146,7 +179,7 @@ TEST_CASE("a consumer with external offsets detects that the log was restored fr
   };
   CHECK(ids_of("copy") >= ids_of("log") + kEpochsPerBlock - 1);
 
-  log = test::OpenLog({.directory = "copy", .file_system = &files});
+  log = test::OpenBackupAsLog({.directory = "copy", .file_system = &files});
   for (int i = 0; i < 3; ++i) REQUIRE(log.OpenTopic("t")->Append({.value = "other"}).ok());
   relay = log.NewConsumer({.assignment = {{"t", 0}}});
   absl::Status told = relay->Seek({position});
@@ -167,6 +200,7 @@ TEST_CASE("Backup rejects a directory with unrelated contents and leaves it unch
   Log log = open("log");
   REQUIRE(open("other").Backup("others").ok());
   REQUIRE(log.Backup("opened").ok());
+  test::TurnIntoLog("opened", &files);
   REQUIRE(open("opened").Close().ok());
   REQUIRE(log.Backup("noted").ok());
   touch("noted/notes");

@@ -86,7 +86,7 @@ TEST_CASE("a backup during concurrent writes never contains part of an atomic wr
                                                     .directory = copy});
     INFO(copied.ToString());
     REQUIRE(copied.ok());
-    Log opened = test::OpenLog({.directory = copy});
+    Log opened = test::OpenBackupAsLog({.directory = copy});
     const Topic pairs = *opened.OpenTopic("pairs");
     const int64_t end = pairs.GetWatermarks(0)->high_watermark;
     CHECK(end >= before);

@@ -89,7 +89,7 @@ class InterleavedBackups {
       REQUIRE(BackUp({.file_system = &files, .log_directory = *place_ / "log", .directory = copy})
                   .ok());
       {
-        Log restored = test::OpenLog({.directory = copy, .background_thread = false});
+        Log restored = test::OpenBackupAsLog({.directory = copy, .background_thread = false});
         check(&restored, before);
       }
       REQUIRE(Log::Destroy(copy).ok());
@@ -242,7 +242,7 @@ TEST_CASE("a backup includes the output of a job that is accepted during a check
                   .directory = place / "copy",
                   .hold_metadata = checkpoint_first})
               .ok());
-  Log copy = test::OpenLog({.directory = place / "copy"});
+  Log copy = test::OpenBackupAsLog({.directory = place / "copy"});
   CHECK(CommittedBy(copy, "workers") == 2);
   CHECK(EndOf(&copy, "output") == 2);
 }
@@ -280,7 +280,7 @@ TEST_CASE("creating a topic during a backup does not restart the backup", "[back
   });
   REQUIRE(BackUp({.file_system = &files, .log_directory = "log", .directory = "copy"}).ok());
   CHECK(created == 2);  // the journal is verified once, and read once
-  Log copy = test::OpenLog({.directory = "copy", .file_system = &memory});
+  Log copy = test::OpenBackupAsLog({.directory = "copy", .file_system = &memory});
   CHECK(EndOf(&copy, "kept") == 1);
 }
 
@@ -301,8 +301,8 @@ TEST_CASE("a backup keeps records that are moved to a new topic while the backup
     });
     INFO("the records move before call " << call);
     REQUIRE(BackUp({.file_system = &files, .log_directory = "log", .directory = "copy"}).ok());
-    Log copy =
-        test::OpenLog({.directory = "copy", .background_thread = false, .file_system = &memory});
+    Log copy = test::OpenBackupAsLog(
+        {.directory = "copy", .background_thread = false, .file_system = &memory});
     REQUIRE(EndOf(&copy, "old") + EndOf(&copy, "new") >= 1);
   }
 }
@@ -338,8 +338,8 @@ TEST_CASE("a backup keeps records that pass through a temporary topic while the 
     });
     INFO("the records move " << delay << " calls after the topic is created");
     REQUIRE(BackUp({.file_system = &files, .log_directory = "log", .directory = "copy"}).ok());
-    Log copy =
-        test::OpenLog({.directory = "copy", .background_thread = false, .file_system = &memory});
+    Log copy = test::OpenBackupAsLog(
+        {.directory = "copy", .background_thread = false, .file_system = &memory});
     REQUIRE(EndOf(&copy, "progress") == 1);
     REQUIRE(EndOf(&copy, "temporary") + EndOf(&copy, "output") >= 1);
   }
@@ -371,8 +371,8 @@ TEST_CASE("a backup loses no key when the topic is compacted concurrently", "[ba
     });
     INFO("the compaction runs before call " << call);
     REQUIRE(BackUp({.file_system = &files, .log_directory = "log", .directory = "copy"}).ok());
-    Log copy =
-        test::OpenLog({.directory = "copy", .background_thread = false, .file_system = &memory});
+    Log copy = test::OpenBackupAsLog(
+        {.directory = "copy", .background_thread = false, .file_system = &memory});
     REQUIRE(copy.OpenTopic("t")->Latest("a")->value.has_value());
   }
 }
@@ -402,7 +402,7 @@ TEST_CASE("a backup finishes although files are deleted faster than one pass ove
     return absl::OkStatus();
   });
   REQUIRE(BackUp({.file_system = &files, .log_directory = "log", .directory = "copy"}).ok());
-  Log copy = test::OpenLog({.directory = "copy", .file_system = &memory});
+  Log copy = test::OpenBackupAsLog({.directory = "copy", .file_system = &memory});
   CHECK(copy.OpenTopic("table")->Latest("kept")->value == "v");
   CHECK(copy.OpenTopic("table")->Latest("changed")->value.has_value() == compacts);
   CHECK(copy.ListTopics()->size() == (compacts ? 2 : 3));
@@ -456,7 +456,7 @@ TEST_CASE("a backup finishes although checkpoints are more frequent than reads o
     return absl::OkStatus();
   });
   REQUIRE(BackUp({.file_system = &files, .log_directory = "log", .directory = "copy"}).ok());
-  Log copy = test::OpenLog({.directory = "copy", .file_system = &memory});
+  Log copy = test::OpenBackupAsLog({.directory = "copy", .file_system = &memory});
   CHECK(checkpoints > 0);
   CHECK(EndOf(&copy, "kept") == checkpoints);
 }

@@ -13,6 +13,7 @@
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/manual_clock.h"
 #include "support/catch.h"
+#include "support/worlds.h"
 
 namespace eventlog::test {
 
@@ -120,6 +121,7 @@ class CopiedLog {
 
   // Opens a backup, and REQUIREs that it is consistent and contains everything acknowledged.
   static void Verify(FileSystem* files, const std::string& copy, const Acknowledged& acknowledged) {
+    TurnIntoLog(copy, files);
     ManualClock clock;
     auto log = Log::Open(OptionsOf(files, copy, &clock));
     INFO(copy << ": " << log.status().ToString());

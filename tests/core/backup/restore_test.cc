@@ -280,6 +280,7 @@ TEST_CASE("a reader gets an error if and only if a restore removed records that 
       REQUIRE(internal::CreateDirectories(&files, internal::ParentDirectory(copy)).ok());
       REQUIRE(internal::ReplaceFile(&files, copy, bytes).ok());
     }
+    TurnIntoLog("log", &files);
   }
   CHECK(truncations > 50);
 }

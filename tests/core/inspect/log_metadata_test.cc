@@ -9,6 +9,7 @@
 #include "support/catch.h"
 #include "support/log_files.h"
 #include "support/temp_dir.h"
+#include "support/worlds.h"
 
 namespace eventlog::inspect {
 namespace {
@@ -83,6 +84,7 @@ TEST_CASE("LogMetadata::Refresh fails after the log is replaced by a backup or a
 
   std::filesystem::rename(path, directory / "broken");
   std::filesystem::rename(directory / "copy", path);
+  if (is_backup) test::TurnIntoLog(path);
   for (int look = 0; look < 2; ++look) {
     const absl::Status refreshed = (*metadata)->Refresh();
     INFO(refreshed);

@@ -175,7 +175,7 @@ TEST_CASE("any process of a shared log can delete records, compact, run maintena
   Must(two.log.CheckWritable());
   const TempDir backups;
   Must(two.log.Backup(backups / "copy"));
-  Log copy = OpenLog({.directory = backups / "copy"});
+  Log copy = OpenBackupAsLog({.directory = backups / "copy"});
   for (Log* const log : {&two.log, &two.other, &copy}) {
     CHECK(ReadTopic(log, "plain") == Values{"c"});
     CHECK(ReadTopic(log, "keyed") == Values{"c"});

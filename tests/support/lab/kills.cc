@@ -15,6 +15,7 @@
 #include "base/assert.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "fmt/format.h"
+#include "format/file_names.h"
 #include "support/lab/appenders.h"
 #include "support/lab/random_work.h"
 #include "support/lab/shared_facts.h"
@@ -162,6 +163,7 @@ std::string KillLoop::VerifyBackups(const std::vector<Fact>& told) {
 // A backup must contain everything that existed when it started, and nothing that had not been
 // attempted when it finished.
 std::string KillLoop::Verify(const Copy& copy, const std::vector<Fact>& told) {
+  std::filesystem::remove(internal::BackupMarkerPath(copy.directory));
   Application application(&clock_, /*seed=*/1, [](const Fact&) {});
   const absl::Status opened =
       application.Open(application.Options(FileSystem::Posix(), copy.directory));

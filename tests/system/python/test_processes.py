@@ -32,7 +32,9 @@ def test_log_opens_shared_exclusive_or_read_only(directory: Path, processes: Pro
         with raises("READ_ONLY"):
             reading.consumer("g", "t")
         log.backup(directory.parent / "copy")
-    with eventlog.open(directory.parent / "copy", shared=False) as copy:
+    with raises("READ_ONLY"):
+        eventlog.open(directory.parent / "copy")
+    with eventlog.open(directory.parent / "copy", mode="read") as copy:
         assert [record.text for record in copy.read("t")] == ["before", "after"]
 
 

@@ -222,7 +222,7 @@ TEST_CASE("an erasure that a full disk has delayed survives restarts", "[scenari
 }
 
 TEST_CASE("max.compaction.lag.ms erases a value that was compacted just before a crash",
-          "[scenario][not-leader]") {
+          "[scenario][not-leader][not-tiny]") {
   SecretLog world(World::kMemoryFileSystem);
   REQUIRE(world.log.AlterTopic("keys", {.configs = {{"max.compaction.lag.ms", "3600000"}}}).ok());
   REQUIRE(world.keys.Append({.key = "ann"}).ok());

@@ -145,6 +145,7 @@ absl::Status KillWriters(const std::string& program, const LogOptions& options) 
 absl::Status BackUp(const std::string& directory, const std::string& backup) {
   EVENTLOG_ASSIGN_OR_RETURN(Log log, Log::Open({.directory = directory}));
   for (int i = 0; i < 2; ++i) EVENTLOG_RETURN_IF_ERROR(log.Backup(backup));
+  EVENTLOG_RETURN_IF_ERROR(Log::Restore(backup, backup + "-restored"));
   return log.Close();
 }
 
@@ -179,7 +180,7 @@ int Main(const std::string& program, bool only_verifies, const std::string& dire
     report("backups", BackUp(directory + "/shared", directory + "/backup"));
     report("an erasure in a guest", EraseInGuest(directory));
   }
-  for (const char* const log : {"/single", "/shared", "/backup"}) {
+  for (const char* const log : {"/single", "/shared", "/backup-restored"}) {
     report("the records in " + directory + log, Verify(directory + log, {kKills}));
   }
   return failures == 0 ? 0 : 1;

@@ -105,6 +105,7 @@ TEST_CASE("SeaweedFS keeps every record across restarts and a restore", "[seawee
     CHECK(AppendAndArchive(server, profile, log, {"a"}).empty());
     REQUIRE(Log::Open({.directory = log})->Backup(backup).ok());
     CHECK(AppendAndArchive(server, profile, log, {"lost"}).empty() == can_read);
+    TurnIntoLog(backup);
     CHECK_THAT(AppendAndArchive(server, profile, backup, {"new"}),
                Catch::Contains(can_read ? "differs from the log at offset 1" : "s3:GetObject"));
     // Only the store's response to `If-None-Match` protects the objects of the writer.
