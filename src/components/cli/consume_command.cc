@@ -39,6 +39,7 @@ absl::Status PrintPolled(const ConsumerRecords& records, Consumer* consumer,
   }
   EVENTLOG_RETURN_IF_ERROR(printer->Flush());
   if (seen == 0) return absl::OkStatus();
+  if (seen == records.size()) return consumer->Commit();  // also past transaction markers
   return consumer->Commit(OffsetsAfter({records.begin(), seen}));
 }
 

@@ -7,6 +7,7 @@
 #include "client/handle_access.h"
 #include "engine/call.h"
 #include "engine/topics/topic_state.h"
+#include "group/holds.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -20,6 +21,25 @@ std::vector<std::string> SharedLog::ConsumerGroups() {
   const ReadingCall call(HandleAccess::State(log_).get());
   if (!call.status().ok()) return {};
   return HandleAccess::State(log_)->groups()->store()->Groups();
+}
+
+std::map<std::string, int64_t> SharedLog::CountUnfinishedOfHolders() {
+  Engine* const engine = HandleAccess::State(log_).get();
+  const ReadingCall call(engine);
+  std::map<std::string, int64_t> counts;
+  if (!call.status().ok()) return counts;
+  const Holds holds(engine->offsets(), engine->shares());
+  const TopicConfig expiring = {.retention_ms = 0};  // so that every hold counts
+  for (const std::string& name : engine->topics().Names()) {
+    const auto topic = engine->topics().Find(name);
+    if (!topic.ok()) continue;  // deleted concurrently
+    std::vector<Watermarks> ends;
+    for (const auto& partition : (*topic)->partitions()) ends.push_back(partition->watermarks());
+    for (const HeldRecords& held : holds.Count({name, (*topic)->id(), &expiring}, ends)) {
+      counts[held.group] += held.count;
+    }
+  }
+  return counts;
 }
 
 absl::Status SharedLog::Check(std::string_view topic, const ProducerRecord& record) {

@@ -1,6 +1,8 @@
 // A connector's own handle to the log, which may outlive the application's handle.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +37,8 @@ class SharedLog {
   ConnectorList* connectors();
   // Like Log::ListGroups, but without work queues.
   std::vector<std::string> ConsumerGroups();
+  // Returns the unfinished records of each group that has a hold (see Log::HoldRecords).
+  std::map<std::string, int64_t> CountUnfinishedOfHolders();
   // Checks whether an append would accept this record. Fails with InvalidArgument
   // (kInvalidTopicName, kRecordTooLarge, kInvalidOption).
   absl::Status Check(std::string_view topic, const ProducerRecord& record);

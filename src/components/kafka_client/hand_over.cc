@@ -38,10 +38,10 @@ absl::Status CheckTimes(const std::string& directory, const KafkaMirrorOptions& 
   return all.empty() ? absl::OkStatus() : absl::FailedPreconditionError(all);
 }
 
-absl::Status CheckNothingStranded(const std::string& directory) {
+absl::Status CheckNothingStranded(const std::string& directory, const std::string& mirror) {
   EVENTLOG_ASSIGN_OR_RETURN(Log log,
                             Log::Open({.directory = directory, .open_mode = OpenMode::kReadOnly}));
-  EVENTLOG_ASSIGN_OR_RETURN(const auto stranded, kafka_client::FindStranded(log));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto stranded, kafka_client::FindStranded(log, mirror));
   if (stranded.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError("cannot hand over the log: " +
                                        absl::StrJoin(stranded, ". "));
@@ -71,7 +71,7 @@ absl::Status Finish(const std::string& directory, KafkaMirrorOptions options,
 absl::StatusOr<std::vector<std::string>> KafkaMirror::FindHandOverObstacles(
     Log& log, const KafkaMirrorOptions& options) {
   EVENTLOG_ASSIGN_OR_RETURN(std::vector<std::string> obstacles, FindObstacles(log, options));
-  EVENTLOG_ASSIGN_OR_RETURN(const auto stranded, kafka_client::FindStranded(log));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto stranded, kafka_client::FindStranded(log, options.name));
   obstacles.insert(obstacles.end(), stranded.begin(), stranded.end());
   return obstacles;
 }
@@ -87,7 +87,7 @@ absl::Status KafkaMirror::HandOver(std::string_view directory, const KafkaMirror
     EVENTLOG_RETURN_IF_ERROR(internal::SetHandOver(files, path, HandOver::kBegun));
   }
   // Check only now, when no process can add a job any more.
-  if (absl::Status stranded = CheckNothingStranded(path); !stranded.ok()) {
+  if (absl::Status stranded = CheckNothingStranded(path, options.name); !stranded.ok()) {
     EVENTLOG_RETURN_IF_ERROR(internal::SetHandOver(files, path, HandOver::kNone));
     return stranded;
   }

@@ -1,6 +1,7 @@
 #include "kafka_client/stranded.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -22,7 +23,9 @@ class StrandedSearch {
  public:
   explicit StrandedSearch(Log& log) : log_(log) {}
 
-  absl::StatusOr<std::vector<std::string>> Run() && {
+  absl::StatusOr<std::vector<std::string>> Run(const std::string& mirror) && {
+    std::map<std::string, int64_t> holders = log_.CountUnfinishedOfHolders();
+    holders.erase(mirror);
     const std::vector<std::string> consumer_groups = log_.ConsumerGroups();
     EVENTLOG_ASSIGN_OR_RETURN(const std::vector<std::string> groups, log_->ListGroups());
     for (const std::string& name : groups) {
@@ -30,8 +33,17 @@ class StrandedSearch {
       std::set<std::string> topics;
       for (const auto& partition : group.partitions) topics.insert(partition.committed.topic);
       const bool is_queue = std::count(consumer_groups.begin(), consumer_groups.end(), name) == 0;
+      const std::size_t known = found_.size();
       EVENTLOG_RETURN_IF_ERROR(is_queue ? CheckQueue(name, topics) : CheckConnector(group, topics));
+      if (is_queue || found_.size() > known) holders.erase(name);
       read_topics_.merge(topics);
+    }
+    for (const auto& [group, unfinished] : holders) {
+      if (unfinished == 0) continue;
+      found_.push_back(fmt::format(
+          "group {} holds {} unfinished records, as a queue, an inbox or a connector does; let it "
+          "catch up, or remove it with `eventlog group delete`",
+          group, unfinished));
     }
     EVENTLOG_ASSIGN_OR_RETURN(const auto topics, TopicsOf(*log_, {"*"}));
     for (const TopicDescription& topic : topics) EVENTLOG_RETURN_IF_ERROR(CheckTopic(topic));
@@ -128,8 +140,8 @@ class StrandedSearch {
 
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> FindStranded(Log& log) {
-  return StrandedSearch(log).Run();
+absl::StatusOr<std::vector<std::string>> FindStranded(Log& log, const std::string& mirror) {
+  return StrandedSearch(log).Run(mirror);
 }
 
 }  // namespace eventlog::inline v1::kafka_client

@@ -11,7 +11,7 @@
 namespace eventlog::inline v1::kafka_client {
 
 // Returns one message, with its remedy, for each event store, open transaction, unfinished queue
-// and connector. Blocks until it has read the unfinished and dead jobs.
-absl::StatusOr<std::vector<std::string>> FindStranded(Log& log);
+// and connector other than `mirror`. Blocks until it has read the unfinished and dead jobs.
+absl::StatusOr<std::vector<std::string>> FindStranded(Log& log, const std::string& mirror);
 
 }  // namespace eventlog::inline v1::kafka_client

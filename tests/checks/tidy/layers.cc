@@ -42,7 +42,7 @@ constexpr Layer kLayers[] = {
     {"testing", 10, "base io"},
     {"curl", 9, ""},
     {"coordination", 10, "base curl"},
-    {"connect", 10, "base format catalog engine client"},
+    {"connect", 10, "base format catalog group engine client"},
     {"connect/postgres", 11, "base io text"},
     {"connect/mysql", 11, "base io format group text"},
     {"connect/sqlite", 11, "base io os/posix connect text"},

@@ -140,6 +140,9 @@ TEST_CASE("a hand-over strands no connector") {
   commit("billing", {.topic = "eventlog.sink"});
   shop.ExpectStranded("sink connector billing has a lag of 3");
   commit("billing", {.topic = "orders", .offset = 10});
+  REQUIRE(shop.Open().HoldRecords({.group = "inbox", .topics = {"orders"}}).ok());
+  shop.ExpectStranded("group inbox holds 10 unfinished records");
+  commit("inbox", {.topic = "orders", .offset = 10});
   CHECK(shop.HandOver() == absl::OkStatus());
 }
 
