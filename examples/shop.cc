@@ -31,7 +31,6 @@ struct Account {
   using Event = std::variant<Deposited, Debited>;
   int64_t cents = 0;
   using Serde = eventlog::MembersSerde<&Account::cents>;  // for snapshots
-  bool operator==(const Account&) const = default;        // verifies them
 
   void Apply(const Deposited& event) { cents += event.cents; }
   void Apply(const Debited& event) { cents -= event.cents; }

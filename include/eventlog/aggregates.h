@@ -9,6 +9,7 @@
 //   static Deposited Upcast(const DepositedV1&);  // required with Previous; may return a StatusOr
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -26,7 +27,9 @@
 
 namespace eventlog::inline v1 {
 
-// Encodes an event, or a std::variant of events. Thread-safe. Does not block.
+// Encodes an event, or a std::variant of events, and decodes it as a check. If that fails, or the
+// result is unequal by operator==, or without that operator has lost a member, an append of the
+// event fails with InvalidArgument. Thread-safe. Does not block.
 template <typename E>
 [[nodiscard]] NewEvent EncodeEvent(std::string_view stream, const E& event) {
   if constexpr (requires { std::variant_size<E>::value; }) {
@@ -36,7 +39,11 @@ template <typename E>
     NewEvent encoded = {.stream = std::string(stream),
                         .type = std::string(E::kType),
                         .schema_version = event_store_internal::SchemaVersionOf<E>()};
-    if constexpr (Serializable<E>) encoded.data = ToBytes(event);
+    if constexpr (Serializable<E>) {
+      encoded.data = ToBytes(event);
+      encoded.encoding_error = event_store_internal::Verify(event, encoded);
+    }
+    event_store_internal::AddFormerTypes<E>(&encoded.former_types);
     // Detected on a mutable event, so that a Tags() without const is an error and not ignored.
     if constexpr (requires(E any) { any.Tags(); }) encoded.tags = event.Tags();
     return encoded;
@@ -55,16 +62,13 @@ template <typename E>
 // overload of state->Apply for its type. Errors as DecodeEvent.
 template <typename State>
 [[nodiscard]] absl::Status ApplyEvent(const EventView& event, State* state) {
-  auto decoded = DecodeEvent<typename State::Event>(event);
-  if (!decoded.ok()) return std::move(decoded).status();
-  std::visit([state](auto& held) { state->Apply(std::move(held)); }, *decoded);
-  return absl::OkStatus();
+  return event_store_internal::DecodeAndApply(event, state);
 }
 
 // Options of Aggregates.
 struct AggregateOptions {
   // A load that has applied at least this many events saves a snapshot. The state needs a Serde.
-  // If it has operator==, a snapshot is saved only if it decodes to an equal state.
+  // A snapshot is saved only if it passes the check that EncodeEvent makes for an event.
   // 0: snapshots are neither saved nor read. Default 0; 0 or more.
   int64_t snapshot_every = 0;
   // Names the state's type and meaning, such as "Account/1". Snapshots with another name are
@@ -76,9 +80,9 @@ struct AggregateOptions {
   // True: a load skips events whose type State::Event lacks. Default false: it fails. An unknown
   // version of a known type is always an error.
   bool skip_unknown_types = false;
-  // True: Execute fails with InvalidArgument unless each new event decodes to an equal one, which
-  // detects a member that its Serde omits. Events with members need operator==. Default false.
-  bool verify_events = false;
+  // False: Execute accepts an event that decodes to a different one, for a Serde that rounds on
+  // purpose. Default true: it fails with InvalidArgument, as EncodeEvent describes.
+  bool verify_events = true;
 };
 
 // Options of Aggregates::Execute.
@@ -114,19 +118,25 @@ class Aggregates {
     return ReadOnly([&](Command& command) { return Get(command, stream, version); });
   }
 
-  // Like the above, as a Command::Read. The command must belong to the same store.
+  // Like the above, as a Command::Read. The state includes the events that the command has appended
+  // to the stream, but `version` does not. The command must belong to the same store.
   [[nodiscard]] absl::StatusOr<std::shared_ptr<const State>> Get(Command& command,
                                                                  std::string_view stream,
                                                                  int64_t* version = nullptr) const {
-    event_store_internal::StateCache::Entry entry = cache_->Take(stream);
-    if (entry.state == nullptr) entry.state = std::make_shared<std::optional<State>>(State{});
-    auto* const state = static_cast<std::optional<State>*>(entry.state.get());
-    const absl::Status folded = Fold(command, stream, state, &entry.mark, version);
-    std::shared_ptr<const State> taken(
-        &**state, [cache = cache_, name = std::string(stream), held = std::move(entry)](
-                      const State* /*state*/) mutable { cache->Put(name, std::move(held)); });
-    if (!folded.ok()) return folded;
-    return taken;
+    Loaded& loaded = Register(command, stream);
+    std::shared_ptr<Lease> lease = std::move(loaded.lease);
+    if (lease.use_count() != 1) {  // there is none, or the caller holds it, and it must not change
+      auto taken = Take(command, stream);
+      if (!taken.ok()) return std::move(taken).status();
+      lease = *std::move(taken);
+    }
+    State* const state = &**static_cast<std::optional<State>*>(lease->entry.state.get());
+    absl::Status applied = ApplyNewEvents(command, stream, state, &lease->new_events);
+    if (!applied.ok()) return applied;
+    loaded.applied_events = lease->new_events;
+    loaded.lease = lease;
+    if (version != nullptr) *version = lease->entry.mark.version;
+    return std::shared_ptr<const State>(lease, state);
   }
 
   // Like Get, but returns a state of your own. Uses the cache only if State is trivially copyable.
@@ -135,7 +145,7 @@ class Aggregates {
     return ReadOnly([&](Command& command) { return Load(command, stream, version); });
   }
 
-  // Like the above, as a Command::Read. The command must belong to the same store.
+  // Like the above, as for Get. The command must belong to the same store.
   [[nodiscard]] absl::StatusOr<State> Load(Command& command, std::string_view stream,
                                            int64_t* version = nullptr) const {
     // No trait tells whether other states can be copied, or whether copies are independent.
@@ -146,8 +156,14 @@ class Aggregates {
     } else {
       std::optional<State> state = State{};
       event_store_internal::StreamMark mark;
-      absl::Status folded = Fold(command, stream, &state, &mark, version);
-      if (!folded.ok()) return folded;
+      absl::Status status = Fold(command, stream, &state, &mark);
+      if (!status.ok()) return status;
+      Loaded& loaded = Register(command, stream);
+      std::size_t applied = 0;
+      status = ApplyNewEvents(command, stream, &*state, &applied);
+      if (!status.ok()) return status;
+      loaded.applied_events = applied;
+      if (version != nullptr) *version = mark.version;
       return *std::move(state);
     }
   }
@@ -166,11 +182,13 @@ class Aggregates {
     return LoadUntil(stream, [&](const EventView& event) { return event.timestamp() > time; });
   }
 
-  // EventStore::Execute for one aggregate: gets it, and appends the events that `decide` returns.
+  // EventStore::Execute for one aggregate: gets it, applies the events that `decide` returns, and
+  // appends them. If Apply throws, the exception propagates and nothing is stored.
   [[nodiscard]] absl::StatusOr<CommitResult> Execute(
       std::string_view stream, std::string_view command_id,
       absl::FunctionRef<Decision(const State&)> decide, const CommandOptions& options = {}) const {
     return store_.Execute(command_id, [&](Command& command) {
+      event_store_internal::CommandStates::Of(command).SetTarget(stream);
       int64_t version = kNoStream;
       const auto state = Get(command, stream, &version);
       if (!state.ok()) return state.status();
@@ -181,7 +199,7 @@ class Aggregates {
       if (!decision.ok()) return decision.status();
       for (const auto& event : *decision) {
         NewEvent encoded = EncodeEvent(stream, event);
-        if (options_.verify_events) status.Update(event_store_internal::Verify(event, encoded));
+        if (!options_.verify_events) encoded.encoding_error = absl::OkStatus();
         encoded.metadata = options.metadata;
         command.Append(std::move(encoded));
       }
@@ -190,6 +208,9 @@ class Aggregates {
   }
 
  private:
+  using Lease = event_store_internal::StateLease;
+  using Loaded = event_store_internal::CommandStates::Loaded;
+
   // Returns the result of a command that only reads.
   template <typename Read>
   std::invoke_result_t<Read, Command&> ReadOnly(Read read) const {
@@ -202,25 +223,65 @@ class Aggregates {
     return result;
   }
 
-  absl::Status Apply(const EventView& event, State* state) const {
+  // Makes the command apply its events in this stream before it commits them.
+  Loaded& Register(Command& command, std::string_view stream) const {
+    Loaded& loaded = event_store_internal::CommandStates::Of(command).Find(cache_.get(), stream);
+    if (loaded.load_again == nullptr) {
+      loaded.load_again = [self = *this, name = std::string(stream)](Command& same) {
+        return self.Get(same, name).status();
+      };
+    }
+    return loaded;
+  }
+
+  // Returns the state of the stored events.
+  absl::StatusOr<std::shared_ptr<Lease>> Take(Command& command, std::string_view stream) const {
+    event_store_internal::StateCache::Entry entry = cache_->Take(stream);
+    if (entry.state == nullptr) entry.state = std::make_shared<std::optional<State>>(State{});
+    auto* const state = static_cast<std::optional<State>*>(entry.state.get());
+    absl::Status folded = Fold(command, stream, state, &entry.mark);
+    auto lease = std::make_shared<Lease>(cache_, stream, std::move(entry));
+    if (!folded.ok()) return folded;
+    if constexpr (std::is_trivially_copy_constructible_v<State>) {  // survives a failed command
+      cache_->Put(stream, {lease->entry.mark, std::make_shared<std::optional<State>>(**state)});
+    }
+    return lease;
+  }
+
+  // Applies the command's events in the stream, except for the first `*count`. Counts each event
+  // first, because an Apply that throws may have changed the state.
+  absl::Status ApplyNewEvents(Command& command, std::string_view stream, State* state,
+                              std::size_t* count) const {
+    auto& states = event_store_internal::CommandStates::Of(command);
+    absl::Status status;
+    for (const auto& indexes = states.EventsOf(stream); status.ok() && *count < indexes.size();) {
+      const NewEvent& event = states.event(indexes[(*count)++]);
+      status = event.encoding_error.ok() ? Apply(event, state) : event.encoding_error;
+    }
+    return status;
+  }
+
+  template <typename Source>
+  absl::Status Apply(const Source& event, State* state) const {
     const typename State::Event* const events = nullptr;
-    if (options_.skip_unknown_types && !event_store_internal::KnowsType(events, event.type())) {
+    if (options_.skip_unknown_types &&
+        !event_store_internal::KnowsType(events, event_store_internal::DataIn(event).type)) {
       return absl::OkStatus();
     }
-    return ApplyEvent(event, state);
+    return event_store_internal::DecodeAndApply(event, state);
   }
 
   absl::Status Fold(Command& command, std::string_view stream, std::optional<State>* state,
-                    event_store_internal::StreamMark* mark, int64_t* version) const {
+                    event_store_internal::StreamMark* mark) const {
     event_store_internal::StateFolder folder = {
         options_.snapshot_every, options_.snapshot_format, [state] { state->emplace(State{}); },
         [this, state](const EventView& event) { return Apply(event, &**state); }};
     if constexpr (Serializable<State>) {
       folder.serialize = [state]() -> std::optional<std::string> {
         std::string bytes = ToBytes(**state);
-        if constexpr (std::equality_comparable<State>) {
-          const absl::StatusOr<State> restored = SerdeFor<State>::Deserialize(bytes);
-          if (!restored.ok() || *restored != **state) return std::nullopt;
+        const absl::StatusOr<State> restored = SerdeFor<State>::Deserialize(bytes);
+        if (!restored.ok() || !serde_internal::IsReadAsWritten(**state, *restored)) {
+          return std::nullopt;
         }
         return bytes;
       };
@@ -230,9 +291,7 @@ class Aggregates {
         return restored.ok();
       };
     }
-    absl::Status folded = folder.Load(store_, command, stream, mark);
-    if (folded.ok() && version != nullptr) *version = mark->version;
-    return folded;
+    return folder.Load(store_, command, stream, mark);
   }
 
   absl::StatusOr<State> LoadUntil(std::string_view stream,

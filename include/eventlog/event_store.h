@@ -82,8 +82,9 @@ class EventStore {
   // Calls `handler`, which reads events and adds new ones, and appends those if nothing that it has
   // read has changed. Otherwise calls it again, so it must have no other effects. It runs on this
   // thread with no lock held. If it returns an error, nothing is stored and that error is returned.
-  // `command_id` is as in EventAppendOptions. Errors as Append; Aborted (kConflict) also after
-  // retry_timeout. A conflict with the handler's own expected versions is not retried.
+  // `command_id` is as in EventAppendOptions. If it is known, the handler runs only so that its
+  // events can be compared, and its error is ignored. Errors as Append; Aborted (kConflict) also
+  // after retry_timeout. A conflict with the handler's own expected versions is not retried.
   [[nodiscard]] absl::StatusOr<CommitResult> Execute(
       std::string_view command_id, absl::FunctionRef<absl::Status(Command&)> handler) const;
 
@@ -91,7 +92,7 @@ class EventStore {
   // returned, except that a read-only log and a follower lag behind. A page may end inside a
   // commit. After an error the page is empty.
   [[nodiscard]] absl::Status Read(const EventQuery& query, EventRange range, EventPage* page) const;
-  // Returns the position of the stream's last event, or kNoStream.
+  // Returns the stream's version, for `expected_version`. See kNoStream.
   [[nodiscard]] absl::StatusOr<int64_t> Version(std::string_view stream) const;
   // Returns the head and the unfinished work.
   [[nodiscard]] absl::StatusOr<EventStoreDescription> Describe() const;

@@ -82,28 +82,16 @@ struct Serde<T> {
 //   using Serde = eventlog::MembersSerde<&Order::customer, &Order::cents>;
 // Add new members at the end. In records that lack them they keep their default values, and
 // applications that do not know them skip them, so both versions can use the same topic.
+// If the struct is an aggregate, code that serializes it does not compile while a member is
+// missing.
 template <auto kFirst, auto... kRest>
-struct MembersSerde {
-  // The struct.
-  using T = typename serde_internal::ClassOf<decltype(kFirst), decltype(kRest)...>::type;
-
-  // As in Serde.
-  static void Serialize(const T& value, std::string* out) {
-    serde_internal::AppendValue(value.*kFirst, out);
-    (serde_internal::AppendValue(value.*kRest, out), ...);
-  }
-  // As in Serde.
-  static absl::StatusOr<T> Deserialize(std::string_view bytes) {
-    T value{};
-    absl::Status status;
-    const auto take = [&](auto* field) {
-      if (status.ok() && !bytes.empty()) status = serde_internal::TakeValue(&bytes, field);
-    };
-    take(&(value.*kFirst));
-    (take(&(value.*kRest)), ...);
-    if (!status.ok()) return status;
-    return value;
-  }
+struct MembersSerde
+    : serde_internal::MemberwiseSerde<serde_internal::MemberList<kFirst, kRest...>> {
+  // Declares the members that are not stored, and so are read with their default values:
+  //   using Serde = eventlog::MembersSerde<&Order::cents>::Omitting<&Order::cached_total>;
+  template <auto... kOmitted>
+  using Omitting =
+      serde_internal::MemberwiseSerde<serde_internal::MemberList<kFirst, kRest...>, kOmitted...>;
 };
 
 }  // namespace eventlog::inline v1

@@ -16,6 +16,7 @@
 namespace eventlog::inline v1 {
 namespace event_store_internal {
 class CommandAttempt;
+class CommandStates;
 struct StateFolder;
 }  // namespace event_store_internal
 
@@ -31,8 +32,10 @@ struct EventCondition {
 
 // Options of EventStore::Append.
 struct EventAppendOptions {
-  // If an append with this ID has succeeded before, nothing is compared, checked or stored, and its
-  // position is returned. IDs are unique in the whole store, and never expire. Empty: no ID.
+  // If an append with this ID has succeeded before, nothing is checked or stored, and its position
+  // is returned. If that append lacks one of these events, the ID was reused: InvalidArgument, with
+  // that position as ActualOffset. Events are compared by type and stream, or without a stream, by
+  // type and tags. IDs are unique in the whole store, and never expire. Empty: no ID.
   std::string command_id = {};
   std::vector<EventCondition> conditions = {};  // all must hold
   // Jobs, offsets and records of other topics, which are stored atomically with the events.
@@ -48,7 +51,8 @@ struct CommitResult {
 };
 
 // One attempt of EventStore::Execute, valid during the call of its handler. All reads see the store
-// as of the attempt's start, without the events that the attempt appends. Not thread-safe.
+// as of the attempt's start. Only the states of Aggregates include the events that the attempt has
+// appended. Not thread-safe.
 class Command {
  public:
   Command(const Command&) = delete;
@@ -63,13 +67,15 @@ class Command {
   // Like Read, but returns only the last matching event, without reading the others. The view is
   // valid until the handler returns.
   [[nodiscard]] absl::StatusOr<std::optional<EventView>> Last(const EventQuery& query);
-  // Adds an event to the commit. Execute reports errors. Does not block.
+  // Adds an event to the commit. If the command loads the event's stream with Aggregates, the event
+  // is applied to that state before the commit. Execute reports errors. Does not block.
   void Append(NewEvent event);
   // Jobs, offsets and records of other topics to store with the events. Empty in each attempt.
   WriteBatch& batch();
 
  private:
   friend class event_store_internal::CommandAttempt;
+  friend class event_store_internal::CommandStates;
   friend struct event_store_internal::StateFolder;
   explicit Command(event_store_internal::CommandAttempt* attempt) : attempt_(attempt) {}
 

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "eventlog/record.h"
 
@@ -20,7 +21,8 @@ class Store;
 
 // The position before the first event. It is the head of an empty store.
 inline constexpr int64_t kStartPosition = -1;
-// The version of a stream without events. Any other version is the position of its last event.
+// The version of a stream without events. Any other version is the position of the stream's last
+// event, or that of a later erasure notice that has removed some of its events.
 inline constexpr int64_t kNoStream = -1;
 // In NewEvent::expected_version: not checked.
 inline constexpr int64_t kAnyVersion = -2;
@@ -46,13 +48,17 @@ struct NewEvent {
   Headers metadata = {};       // names must not begin with "@" or "el."
   // As in ProducerRecord. It has no effect on the order of events.
   std::optional<absl::Time> timestamp = {};
+  // Earlier names of `type`, under which a repeated command may have stored the event. Not stored.
+  std::vector<std::string> former_types = {};
+  // An append fails with this error. EncodeEvent sets it if `data` does not decode to its event.
+  absl::Status encoding_error = {};
 };
 
 // Matches the events that meet every field that is set. At least one must be set.
 struct EventFilter {
-  std::string stream = {};              // the event is in this stream
-  std::vector<std::string> tags = {};   // it has all of these tags
-  std::vector<std::string> types = {};  // it has one of these types
+  std::optional<std::string> stream = {};  // the event is in this stream, whose name is not empty
+  std::vector<std::string> tags = {};      // it has all of these tags
+  std::vector<std::string> types = {};     // it has one of these types
 };
 
 // Matches the events that any of its filters matches. An empty query matches all events.

@@ -27,7 +27,7 @@ struct NameQuery {
 struct NameSummary {
   std::string name = {};                   // its bytes
   int64_t events = 0;                      // how many events have it
-  int64_t last_position = kStartPosition;  // of the last one; for a stream, its version
+  int64_t last_position = kStartPosition;  // of the last one
 };
 
 // An erasure that has begun.

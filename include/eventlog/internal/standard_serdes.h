@@ -2,6 +2,7 @@
 // have their own for the same types, or may define the primary template.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <chrono>
@@ -15,10 +16,12 @@
 #include <type_traits>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "eventlog/internal/struct_members.h"
 
 namespace eventlog::inline v1 {
 
@@ -112,6 +115,37 @@ struct Number {
     } else {
       return std::bit_cast<T>(bits);
     }
+  }
+};
+
+template <auto... kPointers>
+struct MemberList {};
+
+// Implements MembersSerde.
+template <typename Stored, auto... kOmitted>
+struct MemberwiseSerde;
+template <auto... kStored, auto... kOmitted>
+struct MemberwiseSerde<MemberList<kStored...>, kOmitted...> {
+  using Members = MemberList<kStored...>;
+  using T = typename ClassOf<decltype(kStored)..., decltype(kOmitted)...>::type;
+
+  static void Serialize(const T& value, std::string* out) {
+    // Not at class scope, where T may be incomplete.
+    static_assert(
+        kListsAllMembers<kStored..., kOmitted...>,
+        "MembersSerde lacks a member, which would not be stored: add it at the end of the "
+        "list, or declare it with MembersSerde<...>::Omitting<&T::member>");
+    (AppendValue(value.*kStored, out), ...);
+  }
+  static absl::StatusOr<T> Deserialize(std::string_view bytes) {
+    T value{};
+    absl::Status status;
+    const auto take = [&](auto* field) {
+      if (status.ok() && !bytes.empty()) status = TakeValue(&bytes, field);
+    };
+    (take(&(value.*kStored)), ...);
+    if (!status.ok()) return status;
+    return value;
   }
 };
 
@@ -243,13 +277,21 @@ struct Standard<T> {
   static constexpr bool kHasBytes = std::same_as<Element, char> || std::same_as<Element, uint8_t> ||
                                     std::same_as<Element, std::byte>;
 
+  static void AppendElement(const Element& element, std::string* out) {
+    if constexpr (kHasBytes) {
+      out->push_back(static_cast<char>(element));
+    } else {
+      AppendValue(element, out);
+    }
+  }
   static void Serialize(const T& value, std::string* out) {
-    for (const auto& element : value) {
-      if constexpr (kHasBytes) {
-        out->push_back(static_cast<char>(element));
-      } else {
-        AppendValue<Element>(element, out);
-      }
+    if constexpr (requires { typename T::hasher; }) {  // equal keys must have equal bytes
+      std::vector<std::string> sorted;
+      for (const auto& element : value) AppendElement(element, &sorted.emplace_back());
+      std::sort(sorted.begin(), sorted.end());
+      for (const std::string& bytes : sorted) out->append(bytes);
+    } else {
+      for (const auto& element : value) AppendElement(element, out);
     }
   }
   static absl::StatusOr<T> Deserialize(std::string_view bytes) {

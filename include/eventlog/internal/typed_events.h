@@ -2,12 +2,15 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "eventlog/event_store.h"
+#include "eventlog/internal/round_trip.h"
 #include "eventlog/serde.h"
 
 namespace eventlog::inline v1::event_store_internal {
@@ -63,12 +66,27 @@ absl::StatusOr<E> DecodeSchema(std::string_view type, int32_t version, std::stri
   }
 }
 
-// Returns the error of DecodeEvent. An OK `why` means that the type or its version is unknown.
+// These return the error of a decoder. An OK `why` means that the type or its version is unknown.
 absl::Status DecodeError(const EventView& event, const absl::Status& why);
+absl::Status DecodeError(const NewEvent& event, const absl::Status& why);
 
+struct EventData {
+  std::string_view type;
+  int32_t schema_version;
+  std::string_view data;
+};
+inline EventData DataIn(const EventView& event) {
+  return {event.type(), event.schema_version(), event.data()};
+}
+inline EventData DataIn(const NewEvent& event) {
+  return {event.type, event.schema_version, event.data};
+}
+
+// A Source is an EventView or a NewEvent.
 template <typename E>
 struct Decoder {
-  static absl::StatusOr<E> Decode(const EventView& event) {
+  template <typename Source>
+  static absl::StatusOr<E> Decode(const Source& event) {
     auto decoded = Decoder<std::variant<E>>::Decode(event);
     if (!decoded.ok()) return std::move(decoded).status();
     return std::get<0>(*std::move(decoded));
@@ -80,25 +98,41 @@ struct Decoder<std::variant<Es...>> {
   static_assert((HasUniqueSchemas<Es, Es...>() && ...),
                 "two events have the same kType and kVersion");
 
-  static absl::StatusOr<std::variant<Es...>> Decode(const EventView& event) {
-    return DecodeAny<Es...>(event, event.type(), event.schema_version());
+  template <typename Source>
+  static absl::StatusOr<std::variant<Es...>> Decode(const Source& event) {
+    return DecodeAny<Source, Es...>(event, DataIn(event));
   }
 
-  template <typename E, typename... Rest>
-  static absl::StatusOr<std::variant<Es...>> DecodeAny(const EventView& event,
-                                                       std::string_view type, int32_t version) {
-    if (CountSchema<E>(type, version) > 0) {
-      absl::StatusOr<E> decoded = DecodeSchema<E>(type, version, event.data());
+  template <typename Source, typename E, typename... Rest>
+  static absl::StatusOr<std::variant<Es...>> DecodeAny(const Source& event, const EventData& in) {
+    if (CountSchema<E>(in.type, in.schema_version) > 0) {
+      absl::StatusOr<E> decoded = DecodeSchema<E>(in.type, in.schema_version, in.data);
       if (!decoded.ok()) return DecodeError(event, decoded.status());
       return std::variant<Es...>(std::in_place_type<E>, *std::move(decoded));
     }
     if constexpr (sizeof...(Rest) > 0) {
-      return DecodeAny<Rest...>(event, type, version);
+      return DecodeAny<Source, Rest...>(event, in);
     } else {
       return DecodeError(event, absl::OkStatus());
     }
   }
 };
+
+template <typename Source, typename State>
+absl::Status DecodeAndApply(const Source& event, State* state) {
+  auto decoded = Decoder<typename State::Event>::Decode(event);
+  if (!decoded.ok()) return std::move(decoded).status();
+  std::visit([state](auto& held) { state->Apply(std::move(held)); }, *decoded);
+  return absl::OkStatus();
+}
+
+template <typename E>
+void AddFormerTypes(std::vector<std::string>* types) {
+  if constexpr (HasPrevious<E>) {
+    if (std::string_view(E::Previous::kType) != E::kType) types->emplace_back(E::Previous::kType);
+    AddFormerTypes<typename E::Previous>(types);
+  }
+}
 
 template <typename E>
 constexpr bool HasType(std::string_view type) {
@@ -114,20 +148,15 @@ constexpr bool KnowsType(const std::variant<Es...>* /*variant*/, std::string_vie
   return (HasType<Es>(type) || ...);
 }
 
-absl::Status VerificationError(std::string_view type, bool is_comparable);
+absl::Status DifferenceError(const NewEvent& event);
 
-// Implements AggregateOptions::verify_events.
-template <typename... Es>
-absl::Status Verify(const std::variant<Es...>& event, const NewEvent& encoded) {
-  const auto verify = [&encoded]<typename E>(const E& original) {
-    if constexpr (std::equality_comparable<E> && Serializable<E>) {
-      const absl::StatusOr<E> decoded = SerdeFor<E>::Deserialize(encoded.data);
-      if (decoded.ok() && *decoded == original) return absl::OkStatus();
-    }
-    return std::is_empty_v<E> ? absl::OkStatus()
-                              : VerificationError(E::kType, std::equality_comparable<E>);
-  };
-  return std::visit(verify, event);
+// Returns the NewEvent::encoding_error of an event.
+template <Serializable E>
+absl::Status Verify(const E& original, const NewEvent& encoded) {
+  const absl::StatusOr<E> decoded = SerdeFor<E>::Deserialize(encoded.data);
+  if (!decoded.ok()) return DecodeError(encoded, decoded.status());
+  return serde_internal::IsReadAsWritten(original, *decoded) ? absl::OkStatus()
+                                                             : DifferenceError(encoded);
 }
 
 // Fails with Aborted (kConflict) unless `expected` is `version` or kAnyVersion.

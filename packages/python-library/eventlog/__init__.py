@@ -34,7 +34,7 @@ from eventlog._connect.inbox import Inbox
 from eventlog._connect.outbox import Backlog, Outbox
 from eventlog._core import DELETE, Record
 from eventlog._events.aggregates import Aggregates
-from eventlog._events.event import Commit, Erasure, Filter, RawEvent, Recorded, event
+from eventlog._events.event import CommandResult, Commit, Erasure, Filter, RawEvent, Recorded, event
 from eventlog._events.projection import Projection
 from eventlog._events.store import EventStore
 from eventlog._events.subscription import Subscription
@@ -58,6 +58,7 @@ __all__ = [
     "Bytes",
     "ChildHook",
     "Closed",
+    "CommandResult",
     "Commit",
     "Conflict",
     "Consumer",
@@ -105,6 +106,7 @@ __all__ = [
 for _kind in (
     Backlog, Closed, Conflict, Consumer, Error, Inbox, Job, JobCounts, JobRef, Log, NoResult, Outbox, Queue, Record,
     Reject, Task, TimeLimitExceeded, Topic, TrackedTask, Write,
-    Aggregates, Commit, Erasure, EventStore, Filter, Projection, RawEvent, Recorded, Subscription, Transaction,
+    Aggregates, CommandResult, Commit, Erasure, EventStore, Filter, Projection, RawEvent, Recorded, Subscription,
+    Transaction,
 ):  # fmt: skip
     _kind.__module__ = __name__

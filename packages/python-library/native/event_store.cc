@@ -109,6 +109,10 @@ class PythonCommand {
     Check(loaded);
   }
 
+  void SetTarget(nb::handle stream) {
+    event_store_internal::CommandStates::Of(*Get()).SetTarget(FromText(stream));
+  }
+
   void Add(nb::handle events, const Appends& appends, const Expectations& expectations) {
     for (NewEvent& event : ToNewEvents(events)) Get()->Append(std::move(event));
     AddTo(&Get()->batch(), appends, expectations);
@@ -210,6 +214,7 @@ void BindEventStore(nb::module_& module) {
       .def("read", &PythonCommand::Read)
       .def("last", &PythonCommand::Last)
       .def("fold", &PythonCommand::Fold)
+      .def("set_target", &PythonCommand::SetTarget)
       .def("add", &PythonCommand::Add);
   nb::class_<EventStore>(module, "EventStore")
       .def_static(
@@ -225,6 +230,10 @@ void BindEventStore(nb::module_& module) {
       .def("execute", ExecuteHandler)
       .def("read", ReadEvents)
       .def("head", [](Store store) { return Run([&] { return store.Describe(); }).head; })
+      .def("version",
+           [](Store store, nb::handle stream) {
+             return Run([&, name = FromText(stream)] { return store.Version(name); });
+           })
       .def("names", ListNames)
       .def("lags", ListLags)
       .def("overdue", ListOverdue)

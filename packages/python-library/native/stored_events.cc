@@ -68,6 +68,7 @@ std::vector<NewEvent> ToNewEvents(nb::handle events) {
                       FromTexts(fields[3]),
                       nb::cast<int64_t>(fields[4]),
                       nb::cast<int32_t>(fields[5])};
+    event.former_types = FromTexts(fields[7]);
     for (const auto [name, value] : nb::cast<nb::dict>(fields[6])) {
       event.metadata.Add(FromText(name), FromText(value));
     }
@@ -80,7 +81,8 @@ EventQuery ToQuery(nb::handle filters) {
   EventQuery query;
   for (const nb::handle item : filters) {
     const auto fields = nb::cast<nb::tuple>(item);
-    query.push_back({FromText(fields[0]), FromTexts(fields[1]), FromTexts(fields[2])});
+    query.push_back({std::nullopt, FromTexts(fields[1]), FromTexts(fields[2])});
+    if (!fields[0].is_none()) query.back().stream = FromText(fields[0]);
   }
   return query;
 }

@@ -19,6 +19,7 @@ using event_store_internal::ArchiveBegin;
 using event_store_internal::ArchivedCommand;
 using event_store_internal::ArchivedEvent;
 using event_store_internal::ArchivedRestore;
+using event_store_internal::ArchivedVersion;
 using event_store_internal::ArchiveEnd;
 
 constexpr int64_t kExportVersion = 1;
@@ -165,6 +166,10 @@ void AppendEntry(const ArchiveEntry& entry, std::string* to) {
   } else if (const auto* const command = std::get_if<ArchivedCommand>(&entry.content)) {
     AppendName("command", command->id, to);
     absl::StrAppend(to, ",\"result\":", command->result.value_or(position));
+    AppendName("subject", command->subject_digest, to);
+  } else if (const auto* const changed = std::get_if<ArchivedVersion>(&entry.content)) {
+    absl::StrAppend(to, ",\"last_event\":", changed->last_event,
+                    ",\"stream_version\":", changed->version);
   } else if (const auto* const erasure = std::get_if<Erasure>(&entry.content)) {
     AppendName("erased_stream", erasure->stream, to);
     AppendName("erased_tag", erasure->tag, to);
@@ -186,7 +191,11 @@ absl::StatusOr<ArchiveEntry> EntryFromJson(std::string_view line) {
   } else if (members.Has("head")) {
     entry = {.position = members.Position("head"), .content = ArchiveEnd()};
   } else if (members.Has("command")) {
-    entry.content = ArchivedCommand{members.Name("command"), members.Number("result")};
+    entry.content = ArchivedCommand{members.Name("command"), members.Number("result"),
+                                    members.Bytes("subject")};
+  } else if (members.Has("last_event")) {
+    entry.content =
+        ArchivedVersion{members.Position("last_event"), members.Position("stream_version")};
   } else if (members.Has("erased_stream")) {
     entry.content = Erasure{.stream = members.Name("erased_stream")};
   } else if (members.Has("erased_tag")) {

@@ -63,8 +63,8 @@ absl::Status ForEachEvent(const EventStore& store, const EventQuery& query, Even
 absl::Status ReportMatches(const EventStore& store, const std::vector<Erasure>& erasures,
                            Output* output) {
   for (const Erasure& erasure : erasures) {
-    EventFilter filter = {.stream = erasure.stream};
-    if (!erasure.tag.empty()) filter.tags = {erasure.tag};
+    const EventFilter filter = erasure.tag.empty() ? EventFilter{.stream = erasure.stream}
+                                                   : EventFilter{.tags = {erasure.tag}};
     int64_t count = 0;
     EVENTLOG_RETURN_IF_ERROR(ForEachEvent(store, {filter}, {.limit = INT64_MAX}, [&](const auto&) {
       ++count;
@@ -142,7 +142,7 @@ absl::StatusOr<int> RunEventsErasures(const EventsCommand& command, Output* outp
 absl::StatusOr<int> RunEventsRead(const EventsReadCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const OpenedStore opened, OpenEventStore(command));
   const EventFilter& filter = command.filter;
-  const bool is_all = filter.stream.empty() && filter.tags.empty() && filter.types.empty();
+  const bool is_all = !filter.stream.has_value() && filter.tags.empty() && filter.types.empty();
   std::string line;
   const auto print = [&](const EventView& event) {
     line.clear();

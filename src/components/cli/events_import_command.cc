@@ -26,6 +26,7 @@ using event_store_internal::ArchiveBegin;
 using event_store_internal::ArchivedCommand;
 using event_store_internal::ArchivedEvent;
 using event_store_internal::ArchivedRestore;
+using event_store_internal::ArchivedVersion;
 using event_store_internal::ArchiveEnd;
 
 class EventImport {
@@ -43,7 +44,8 @@ class EventImport {
     }
     has_ended_ = std::holds_alternative<ArchiveEnd>(entry.content);
     const bool is_restore = std::holds_alternative<ArchivedRestore>(entry.content);
-    if (command_.renumber && is_restore) return absl::OkStatus();
+    const bool is_version = std::holds_alternative<ArchivedVersion>(entry.content);
+    if (command_.renumber && (is_restore || is_version)) return absl::OkStatus();
     if (command_.renumber) Renumber(&entry);
     EVENTLOG_RETURN_IF_ERROR(importer_->Add(entry));
     events_ += std::holds_alternative<ArchivedEvent>(entry.content) ? 1 : 0;

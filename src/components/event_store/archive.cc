@@ -1,11 +1,14 @@
 #include "event_store/archive.h"
 
+#include <set>
 #include <utility>
 
 #include "base/error.h"
 #include "event_store/command_attempt.h"
 #include "event_store/event_format.h"
 #include "event_store/page_reader.h"
+#include "event_store/stored_command.h"
+#include "event_store/stream_version.h"
 #include "event_store/validation.h"
 #include "fmt/format.h"
 
@@ -22,7 +25,10 @@ std::optional<ArchiveEntry> VisibleEntry(const RecordView& record, const StoreVi
   ArchiveEntry entry = {record.offset(), record.timestamp()};
   const std::optional<int64_t> position = NumberIn(record.headers(), kPositionHeader);
   if (!event.command_id().empty()) {
-    entry.content = ArchivedCommand{std::string(event.command_id()), position};
+    entry.content =
+        ArchivedCommand{std::string(event.command_id()), position, SubjectDigestIn(record)};
+  } else if (const auto last_event = NumberIn(record.headers(), kOutdatedHeader)) {
+    entry.content = ArchivedVersion{*last_event, position.value_or(0)};
   } else if (std::optional<Erasure> erasure = ErasureIn(record)) {
     entry.content = *std::move(erasure);
   } else if (record.headers().Last(kRestoredHeader.key).has_value()) {
@@ -33,10 +39,15 @@ std::optional<ArchiveEntry> VisibleEntry(const RecordView& record, const StoreVi
   return entry;
 }
 
+// Adds the streams of the hidden events to `hiding`.
 absl::Status ExportFrom(int64_t begin, Store* store, const StoreView& view,
+                        std::set<std::string>* hiding,
                         absl::FunctionRef<absl::Status(const ArchiveEntry&)> visit) {
   const RecordSelector all;
   const auto export_record = [&](const RecordView& record) {
+    if (!record.key().empty() && view.unfinished.Include(PageReader::ViewOf(record))) {
+      hiding->emplace(record.key());
+    }
     const std::optional<ArchiveEntry> entry = VisibleEntry(record, view);
     return entry.has_value() ? visit(*entry) : absl::OkStatus();
   };
@@ -47,6 +58,21 @@ absl::Status ExportFrom(int64_t begin, Store* store, const StoreView& view,
     begin = gap.marker;
   }
   return ForEachRecord(store->topic(), {{&all, 1}, begin, view.head + 1}, export_record);
+}
+
+// The import lacks the hidden events, from which the versions of their streams are derived.
+absl::Status ExportVersions(const std::set<std::string>& streams, Store* store,
+                            const StoreView& view,
+                            absl::FunctionRef<absl::Status(const ArchiveEntry&)> visit) {
+  int64_t position = view.head;
+  for (const std::string& stream : streams) {
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t last, LastPositionOf(store, view, stream));
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t version, VersionOf(*store, view, stream, last));
+    if (version == last) continue;
+    EVENTLOG_RETURN_IF_ERROR(
+        visit({++position, store->clock()->Now(), ArchivedVersion{last, version}}));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -69,10 +95,11 @@ absl::Status ExportStore(const EventStore& store,
   EVENTLOG_RETURN_IF_ERROR(CheckUsable(state));
   EVENTLOG_ASSIGN_OR_RETURN(StoreView view, state->View());
   EVENTLOG_RETURN_IF_ERROR(visit({.content = ArchiveBegin{!view.gaps.empty()}}));
+  std::set<std::string> hiding;
   // An erasure moves the command IDs of its events to the end of the store. So the export continues
   // with the newer records until no record is removed from a range while it reads that range.
   for (int64_t begin = 0;;) {
-    EVENTLOG_RETURN_IF_ERROR(ExportFrom(begin, state, view, visit));
+    EVENTLOG_RETURN_IF_ERROR(ExportFrom(begin, state, view, &hiding, visit));
     EVENTLOG_ASSIGN_OR_RETURN(StoreView now, state->View());
     if (view.unfinished.empty() && now.last_erasure == view.last_erasure) break;
     if (begin > 0) {
@@ -83,6 +110,7 @@ absl::Status ExportStore(const EventStore& store,
     begin = view.head + 1;
     view = std::move(now);
   }
+  EVENTLOG_RETURN_IF_ERROR(ExportVersions(hiding, state, view, visit));
   return visit({.position = view.head, .content = ArchiveEnd()});
 }
 
@@ -103,7 +131,9 @@ absl::Status StoreImporter::Add(const ArchiveEntry& entry) {
     EVENTLOG_ASSIGN_OR_RETURN(record, RecordOf(*archived, end()));
   } else if (const auto* const command = std::get_if<ArchivedCommand>(&entry.content)) {
     EVENTLOG_RETURN_IF_ERROR(CheckName("the command ID", command->id));
-    record = CommandRecord(command->id, command->result.value_or(end()));
+    record = CommandRecord(command->id, command->result.value_or(end()), command->subject_digest);
+  } else if (const auto* const changed = std::get_if<ArchivedVersion>(&entry.content)) {
+    record = VersionRecord(changed->last_event, changed->version);
   } else {
     EVENTLOG_ASSIGN_OR_RETURN(record, NoticeOf(std::get<Erasure>(entry.content)));
     // Otherwise, opening the store during the import would finish it, which appends records.
@@ -118,6 +148,7 @@ absl::StatusOr<Record> StoreImporter::RecordOf(const ArchivedEvent& archived, in
   const NewEvent& event = archived.event;
   EVENTLOG_RETURN_IF_ERROR(CheckEvent(event));
   EVENTLOG_RETURN_IF_ERROR(CheckOptionalName("the command ID", archived.command_id));
+  EVENTLOG_RETURN_IF_ERROR(CheckUnused(archived.command_id));
   const int64_t last = archived.commit_position.value_or(position);
   if (last < position || last - position > kMaxUnusedPositions) {
     return Invalid(fmt::format("its commit cannot end at position {}", last));
@@ -132,8 +163,20 @@ absl::StatusOr<Record> StoreImporter::RecordOf(const ArchivedEvent& archived, in
     record.headers.Add(kCommitHeader, fmt::format("{}/{}", position - commit_first_ + 1,
                                                   last - commit_first_ + 1));
   }
-  if (!archived.command_id.empty()) record.headers.Add(kCommandHeader, archived.command_id);
+  if (!archived.command_id.empty()) {
+    record.headers.Add(kCommandHeader, archived.command_id);
+    record.headers.Add(kImportedHeader, "");  // the input may lack events of the command
+  }
   return record;
+}
+
+// An ArchivedCommand may repeat an ID, because an erasure copies the IDs of its events.
+absl::Status StoreImporter::CheckUnused(const std::string& command_id) const {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto stored, StoredCommand::Find(*store_, command_id));
+  if (!stored.has_value() && !pending_ids_.contains(command_id)) return absl::OkStatus();
+  return Invalid(fmt::format(
+      "an earlier entry has the command ID {}; only the last event of one command may have it",
+      Quoted(command_id)));
 }
 
 absl::Status StoreImporter::FillUpTo(int64_t position) {
@@ -153,6 +196,7 @@ absl::Status StoreImporter::Append(Record record) {
     bytes += header.key.size() + header.value.view().size();
   }
   if (pending_bytes_ + bytes > kBytesPerImportWrite) EVENTLOG_RETURN_IF_ERROR(Flush());
+  if (const auto id = record.headers.view().Last(kCommandHeader)) pending_ids_.emplace(*id);
   pending_.push_back(std::move(record));
   pending_bytes_ += bytes;
   return absl::OkStatus();
@@ -180,6 +224,7 @@ absl::Status StoreImporter::Flush() {
   EVENTLOG_RETURN_IF_ERROR(status);
   written_ = end();
   pending_.clear();
+  pending_ids_.clear();
   pending_bytes_ = 0;
   return absl::OkStatus();
 }

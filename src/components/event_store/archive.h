@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <unordered_set>
 #include <variant>
 #include <vector>
 
@@ -27,6 +28,12 @@ struct ArchivedEvent {
 struct ArchivedCommand {
   std::string id = {};
   std::optional<int64_t> result = {};  // not set: the position of the entry
+  std::string subject_digest = {};     // empty: unknown
+};
+// The version of a stream from which an erasure has removed some events.
+struct ArchivedVersion {
+  int64_t last_event = 0;  // the position of the stream's last remaining event
+  int64_t version = 0;
 };
 // The record after the positions that a restore has skipped.
 struct ArchivedRestore {
@@ -38,7 +45,8 @@ struct ArchiveEnd {};
 struct ArchiveEntry {
   std::optional<int64_t> position = {};  // not set: the next one
   std::optional<absl::Time> time = {};   // not set: now
-  std::variant<ArchiveBegin, ArchivedEvent, ArchivedCommand, Erasure, ArchivedRestore, ArchiveEnd>
+  std::variant<ArchiveBegin, ArchivedEvent, ArchivedCommand, ArchivedVersion, Erasure,
+               ArchivedRestore, ArchiveEnd>
       content = {};
 };
 
@@ -57,8 +65,9 @@ class StoreImporter {
 
   // The next free position.
   int64_t end() const { return written_ + std::ssize(pending_); }
-  // InvalidArgument. For ArchivedRestore, it only fills the positions up to `last_kept`; the caller
-  // must then skip the others (see AddRestoreGap), and continue with a new importer.
+  // InvalidArgument, also for an event with the command ID of an earlier entry. For
+  // ArchivedRestore, it only fills the positions up to `last_kept`; the caller must then skip the
+  // others (see AddRestoreGap), and continue with a new importer.
   absl::Status Add(const ArchiveEntry& entry);
   // Completes the last commit, and writes the pending entries.
   absl::Status Finish();
@@ -66,6 +75,7 @@ class StoreImporter {
  private:
   absl::Status Flush();
   absl::Status Append(Record record);
+  absl::Status CheckUnused(const std::string& command_id) const;
   absl::Status FillUpTo(int64_t position);
   absl::StatusOr<Record> RecordOf(const ArchivedEvent& archived, int64_t position);
 
@@ -73,6 +83,7 @@ class StoreImporter {
   int64_t written_;
   std::vector<Record> pending_;
   std::size_t pending_bytes_ = 0;
+  std::unordered_set<std::string> pending_ids_;
   int64_t commit_first_ = 0;  // the positions of the last event's commit
   int64_t commit_last_ = kStartPosition;
 };

@@ -1,5 +1,7 @@
 #include "event_store/command_attempt.h"
 
+#include <algorithm>
+
 #include "absl/cleanup/cleanup.h"
 #include "base/error.h"
 #include "event_store/commit_writer.h"
@@ -27,6 +29,39 @@ struct RunningHandler {
 };
 thread_local const RunningHandler* running_handler = nullptr;
 
+// Returns the result of a command whose ID is stored, or nullopt if an erasure has interrupted it.
+absl::StatusOr<std::optional<CommitResult>> RepeatCommand(Store* store, const StoredCommand& stored,
+                                                          CommandHandler handler) {
+  using Compare = StoredCommand::Compare;
+  EVENTLOG_ASSIGN_OR_RETURN(StoreView view, store->View());
+  CommandAttempt now(store, view, "", /*is_first=*/false);
+  absl::Status status = now.Rehearse(handler);
+  if (now.is_stale()) return std::nullopt;
+  EVENTLOG_RETURN_IF_ERROR(status);
+  const std::string& target = now.states().target();
+  if (!target.empty() && stored.EndsOutside(target)) return stored.ReuseError();
+  EVENTLOG_ASSIGN_OR_RETURN(bool is_same, stored.Covers(now.events(), Compare::kSubjectsAndTypes));
+  if (is_same) return stored.result();
+
+  // A repetition may decide differently after its own events, so give it the state that it had. If
+  // an erasure may have changed that state, the decision is unknown.
+  const bool is_state_known = view.last_erasure < stored.first_position();
+  if (!is_state_known) {
+    EVENTLOG_ASSIGN_OR_RETURN(is_same, stored.Covers(now.events(), Compare::kSubjects));
+    if (is_same) return stored.result();
+  }
+  view.head = std::min(view.head, stored.first_position() - 1);
+  CommandAttempt then(store, std::move(view), "", /*is_first=*/false);
+  status = then.Rehearse(handler);
+  if (then.is_stale()) return std::nullopt;
+  EVENTLOG_RETURN_IF_ERROR(status);
+  EVENTLOG_ASSIGN_OR_RETURN(is_same, stored.Covers(then.events(), Compare::kSubjectsAndTypes));
+  if (!is_same || (then.events().empty() && (stored.has_events() || then.was_rejected()))) {
+    return stored.ReuseError();
+  }
+  return stored.result();
+}
+
 }  // namespace
 
 absl::Status CheckUsable(const Store* store) {
@@ -53,12 +88,20 @@ absl::StatusOr<CommitResult> ExecuteCommand(Store* store, std::string_view id,
   const absl::Cleanup release = [&] { store->reservations().Release(ticket); };
   for (int64_t attempts = 1;; ++attempts) {
     EVENTLOG_ASSIGN_OR_RETURN(StoreView view, store->View());
-    // Look up the ID after taking the view, so that the handler never sees its own earlier events.
-    EVENTLOG_ASSIGN_OR_RETURN(const auto earlier, FindCommand(*store, id));
-    if (earlier.has_value()) return *earlier;
+    // Look up the ID after taking the view, so that the command's own events never reject it.
+    EVENTLOG_ASSIGN_OR_RETURN(const auto earlier, StoredCommand::Find(*store, id));
+    if (earlier.has_value()) {
+      store->reservations().Release(std::exchange(ticket, kNoTicket));
+      EVENTLOG_ASSIGN_OR_RETURN(const auto repeated, RepeatCommand(store, *earlier, handler));
+      if (repeated.has_value()) return *repeated;
+      if (store->clock()->Monotonic() < deadline && !internal::IsInterrupted()) continue;
+      return internal::MakeError(ErrorReason::kConflict,
+                                 "erasures have interrupted the command until retry_timeout");
+    }
     CommandAttempt attempt(store, std::move(view), id, /*is_first=*/attempts == 1);
     if (interruptions >= kInterruptionsBeforeBuffering) attempt.BufferReads();
     absl::StatusOr<CommitResult> result = attempt.Run(handler, &ticket);
+    if (attempt.has_reused_id()) continue;
     if (!attempt.is_stale()) return result;
     if (attempt.was_interrupted()) ++interruptions;
     if (store->clock()->Monotonic() >= deadline || internal::IsInterrupted()) {
@@ -83,17 +126,36 @@ Ticket CommandAttempt::Reserve() const {
   return ticket;
 }
 
-absl::StatusOr<CommitResult> CommandAttempt::Run(CommandHandler handler, Ticket* ticket) {
+absl::Status CommandAttempt::Call(CommandHandler handler) {
   Command command(this);
   const absl::Duration start = Clock::System()->Monotonic();
   const RunningHandler running = {store_, running_handler};
   running_handler = &running;
   absl::Cleanup leave = [&running] { running_handler = running.outer; };
-  const absl::Status handled = handler(command);
+  absl::Status handled = handler(command);
+  if (handled.ok() && read_error_.ok() && !is_rehearsal_) handled = states_.ApplyAll(command);
   std::move(leave).Invoke();
   handler_time_ = Clock::System()->Monotonic() - start;
+  return handled;
+}
+
+absl::Status CommandAttempt::Rehearse(CommandHandler handler) {
+  is_rehearsal_ = true;
+  was_rejected_ = !Call(handler).ok();
+  states_.Clear();
+  if (was_rejected_) events_.clear();
+  return read_error_;
+}
+
+absl::StatusOr<CommitResult> CommandAttempt::Run(CommandHandler handler, Ticket* ticket) {
+  const absl::Cleanup release_states = [this] { states_.Clear(); };
+  const absl::Status handled = Call(handler);
   if (!is_stale_) EVENTLOG_RETURN_IF_ERROR(handled);
   EVENTLOG_RETURN_IF_ERROR(read_error_);
+  return Commit(ticket);
+}
+
+absl::StatusOr<CommitResult> CommandAttempt::Commit(Ticket* ticket) {
   if (events_.empty() && batch_.size() == 0 && options_.command_id.empty()) {
     return CommitResult{view_.head};
   }
@@ -103,7 +165,11 @@ absl::StatusOr<CommitResult> CommandAttempt::Run(CommandHandler handler, Ticket*
   options_.with = &batch_;
   CommitWriter writer(store_, events_, options_);
   absl::StatusOr<CommitResult> result = writer.Write(view_);
-  if (result.ok() && !result->is_duplicate) *ticket = kNoTicket;
+  if (result.ok() && !result->is_duplicate) {
+    *ticket = kNoTicket;
+    states_.Confirm(store_, result->position);
+  }
+  has_reused_id_ = writer.has_reused_id();
   // The release fails if the cache topic was deleted concurrently.
   const bool has_lost_cache = *ticket != kNoTicket &&
                               FailedIndex(result.status()) == release_index &&

@@ -10,6 +10,7 @@
 
 #include "event_store/buffered_reader.h"
 #include "event_store/store.h"
+#include "eventlog/internal/state_folder.h"
 
 namespace eventlog::inline v1::event_store_internal {
 
@@ -37,7 +38,13 @@ class CommandAttempt {
   bool buffers_reads() const { return buffered_reader_.has_value(); }
   // If it stores a commit, that also releases the ticket, which becomes kNoTicket.
   absl::StatusOr<CommitResult> Run(CommandHandler handler, Ticket* ticket);
-  // Whether Run has failed only because the store has changed since the view.
+  // Calls the handler without storing anything. Afterwards, events() is empty if it has failed.
+  // Returns the error of a read.
+  absl::Status Rehearse(CommandHandler handler);
+  bool was_rejected() const { return was_rejected_; }
+  // Whether Run has failed because another commit has the command ID.
+  bool has_reused_id() const { return has_reused_id_; }
+  // Whether Run or Rehearse has failed only because the store has changed since the view.
   bool is_stale() const { return is_stale_; }
   // Whether this stale attempt has ended in a read, rather than in its commit.
   bool was_interrupted() const { return !read_error_.ok(); }
@@ -47,6 +54,9 @@ class CommandAttempt {
   Store* store() const { return store_; }
   const StoreView& view() const { return view_; }
   bool is_first() const { return is_first_; }
+  bool is_rehearsal() const { return is_rehearsal_; }
+  const std::vector<NewEvent>& events() const { return events_; }
+  CommandStates& states() { return states_; }
   absl::Duration handler_time() const { return handler_time_; }
   // Command::Read for the events after a position.
   absl::Status Read(const EventQuery& query, int64_t after, EventVisitor visit);
@@ -57,6 +67,8 @@ class CommandAttempt {
   WriteBatch& batch() { return batch_; }
 
  private:
+  absl::Status Call(CommandHandler handler);
+  absl::StatusOr<CommitResult> Commit(Ticket* ticket);
   // Makes the commit conditional on the result of the query.
   absl::Status DependOn(const EventQuery& query);
   absl::Status ReadBuffered(absl::Span<const RecordSelector> any, int64_t after,
@@ -69,12 +81,16 @@ class CommandAttempt {
   const bool is_first_;
   EventAppendOptions options_;
   std::vector<NewEvent> events_;
+  CommandStates states_{&events_};
   WriteBatch batch_;
   std::optional<BufferedReader> buffered_reader_;
   std::forward_list<BufferedReader::Events> kept_;  // the results of Last
   absl::Status read_error_;
   absl::Duration handler_time_;
   bool is_stale_ = false;
+  bool is_rehearsal_ = false;
+  bool was_rejected_ = false;
+  bool has_reused_id_ = false;
 };
 
 }  // namespace eventlog::inline v1::event_store_internal

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "event_store/event_format.h"
 #include "event_store/page_reader.h"
+#include "event_store/stream_version.h"
 #include "event_store/validation.h"
 #include "eventlog/internal/typed_events.h"
 #include "fmt/format.h"
@@ -30,29 +31,14 @@ absl::Status CheckStreamVersion(std::string_view stream, int64_t version, int64_
                   version);
 }
 
-absl::StatusOr<std::optional<CommitResult>> FindCommand(const Store& store, std::string_view id) {
-  if (id.empty()) return std::nullopt;
-  const RecordSelector selector = {Header{kCommandHeader, id}};
-  ManagedRead read = {.any = {&selector, 1}};
-  ConsumerRecords found;
-  // During the first pass, an erasure may move the ID from its event to the end of the topic.
-  for (int pass = 0; pass < 2; ++pass, read.end = INT64_MAX) {
-    EVENTLOG_RETURN_IF_ERROR(store.topic().Read(&read, &found));
-    if (found.empty()) continue;
-    return CommitResult{NumberIn(found[0].headers(), kPositionHeader).value_or(found[0].offset()),
-                        /*is_duplicate=*/true};
-  }
-  return std::nullopt;
-}
-
 absl::StatusOr<CommitResult> CommitWriter::Write(StoreView view) {
   EVENTLOG_RETURN_IF_ERROR(Validate());
   const EncodedCommit commit(events_, options_.command_id);
   const std::vector<RecordSelector> dependencies = Dependencies();
   for (;;) {
     absl::Status status = CheckConditions(view);
-    EVENTLOG_ASSIGN_OR_RETURN(auto earlier, FindCommand(*store_, options_.command_id));
-    if (earlier.has_value()) return *earlier;
+    EVENTLOG_ASSIGN_OR_RETURN(auto earlier, StoredCommand::Find(*store_, options_.command_id));
+    if (earlier.has_value()) return Repeat(*earlier);
     EVENTLOG_RETURN_IF_ERROR(status);
     const absl::StatusOr<int64_t> written =
         store_->topic().Write({commit.records(), dependencies, view.head + 1, options_.with});
@@ -61,13 +47,21 @@ absl::StatusOr<CommitResult> CommitWriter::Write(StoreView view) {
     if (ReasonOf(status) != ErrorReason::kConflict || FailedIndex(status) != with_size()) {
       // A concurrent repetition of the command may have invalidated `with`.
       if (FailedIndex(status).value_or(SIZE_MAX) < with_size()) {
-        EVENTLOG_ASSIGN_OR_RETURN(earlier, FindCommand(*store_, options_.command_id));
-        if (earlier.has_value()) return *earlier;
+        EVENTLOG_ASSIGN_OR_RETURN(earlier, StoredCommand::Find(*store_, options_.command_id));
+        if (earlier.has_value()) return Repeat(*earlier);
       }
       return OfWrite(status);
     }
     EVENTLOG_ASSIGN_OR_RETURN(view, store_->View(ActualOffset(status).value_or(0)));
   }
+}
+
+absl::StatusOr<CommitResult> CommitWriter::Repeat(const StoredCommand& earlier) {
+  EVENTLOG_ASSIGN_OR_RETURN(const bool is_repetition,
+                            earlier.Covers(events_, StoredCommand::Compare::kSubjectsAndTypes));
+  if (is_repetition) return earlier.result();
+  has_reused_id_ = true;
+  return earlier.ReuseError();
 }
 
 bool CommitWriter::IsConditionConflict(const absl::Status& error) const {
@@ -134,9 +128,8 @@ absl::Status CommitWriter::CheckCondition(const StoreView& view,
 
 absl::Status CommitWriter::CheckVersion(const StoreView& view, const NewEvent& event) const {
   if (event.expected_version == kAnyVersion) return absl::OkStatus();
-  EVENTLOG_ASSIGN_OR_RETURN(
-      const int64_t version,
-      LastPosition(store_, view, {SelectorOfStream(event.stream)}, kStartPosition));
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t last, LastPositionOf(store_, view, event.stream));
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t version, VersionOf(*store_, view, event.stream, last));
   return CheckStreamVersion(event.stream, version, event.expected_version);
 }
 

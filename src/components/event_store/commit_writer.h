@@ -7,11 +7,9 @@
 #include <vector>
 
 #include "event_store/store.h"
+#include "event_store/stored_command.h"
 
 namespace eventlog::inline v1::event_store_internal {
-
-// Returns the result of an earlier commit with this ID. An empty ID has none.
-absl::StatusOr<std::optional<CommitResult>> FindCommand(const Store& store, std::string_view id);
 
 class CommitWriter {
  public:
@@ -23,9 +21,12 @@ class CommitWriter {
   absl::StatusOr<CommitResult> Write(StoreView view);
   // Whether an error of Write is the violation of an EventCondition.
   bool IsConditionConflict(const absl::Status& error) const;
+  // Whether Write has failed because another commit has the command ID.
+  bool has_reused_id() const { return has_reused_id_; }
 
  private:
   absl::Status Validate() const;
+  absl::StatusOr<CommitResult> Repeat(const StoredCommand& earlier);
   std::vector<RecordSelector> Dependencies() const;
   absl::Status CheckConditions(const StoreView& view) const;
   absl::Status CheckCondition(const StoreView& view, const EventCondition& condition) const;
@@ -39,6 +40,7 @@ class CommitWriter {
   Store* const store_;
   const std::vector<NewEvent>& events_;
   const EventAppendOptions& options_;
+  bool has_reused_id_ = false;
 };
 
 }  // namespace eventlog::inline v1::event_store_internal

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <unordered_map>
 #include <unordered_set>
 #include <utility>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "base/no_cancellation.h"
 #include "event_store/event_format.h"
 #include "event_store/page_reader.h"
+#include "event_store/stream_version.h"
 #include "event_store/validation.h"
 #include "eventlog/interruptible.h"
 #include "fmt/format.h"
@@ -21,7 +23,7 @@ namespace {
 constexpr std::size_t kEventsPerRemoval = 1 << 20;
 // Below the minimum of max_write_bytes, because the owner's limit may differ from a guest's.
 constexpr std::size_t kBytesPerWrite = 60 << 10;
-constexpr std::size_t kCommandOverheadBytes = 96;
+constexpr std::size_t kOwnRecordOverheadBytes = 112;
 
 // Performs steps 2 and 3.
 class EventRemover {
@@ -34,11 +36,23 @@ class EventRemover {
     return WriteIfAbove(kBytesPerWrite);
   }
 
+  // Call it before Add, for each event that the notice of a tag erases.
+  absl::Status ChangeVersion(const StoreView& view, std::string_view stream, int64_t notice) {
+    if (stream.empty() || std::exchange(notices_[std::string(stream)], notice) == notice) {
+      return absl::OkStatus();
+    }
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t last, LastPositionOf(store_, view, stream));
+    if (last == kNoStream || last > notice) return absl::OkStatus();
+    records_.push_back(VersionRecord(last, notice));
+    record_bytes_ += kOwnRecordOverheadBytes;
+    return absl::OkStatus();
+  }
+
   absl::Status Add(const RecordView& event) {
     EVENTLOG_RETURN_IF_ERROR(DeleteSnapshot(event.key()));
     if (const auto id = event.headers().Last(kCommandHeader)) {
-      commands_.push_back(CommandRecord(*id, event.offset()));
-      command_bytes_ += id->size() + kCommandOverheadBytes;
+      records_.push_back(CommandRecord(*id, event.offset(), SubjectDigestIn(event)));
+      record_bytes_ += id->size() + kOwnRecordOverheadBytes;
     }
     positions_.push_back(event.offset());
     return positions_.size() < kEventsPerRemoval ? WriteIfAbove(kBytesPerWrite) : Flush();
@@ -46,6 +60,7 @@ class EventRemover {
 
   absl::Status Flush() {
     streams_.clear();
+    notices_.clear();
     std::sort(positions_.begin(), positions_.end());
     positions_.erase(std::unique(positions_.begin(), positions_.end()), positions_.end());
     EVENTLOG_RETURN_IF_ERROR(WriteIfAbove(0));
@@ -55,22 +70,23 @@ class EventRemover {
 
  private:
   absl::Status WriteIfAbove(std::size_t bytes) {
-    if (command_bytes_ + tombstones_.bytes() <= bytes) return absl::OkStatus();
-    const std::vector<ProducerRecord> views(commands_.begin(), commands_.end());
+    if (record_bytes_ + tombstones_.bytes() <= bytes) return absl::OkStatus();
+    const std::vector<ProducerRecord> views(records_.begin(), records_.end());
     tombstones_.ExpectMembership(lock_);
     EVENTLOG_RETURN_IF_ERROR(store_->topic().Write({.records = views, .with = &tombstones_}));
     tombstones_.Clear();
-    commands_.clear();
-    command_bytes_ = 0;
+    records_.clear();
+    record_bytes_ = 0;
     return absl::OkStatus();
   }
 
   Store* const store_;
   const ConsumerGroupMetadata& lock_;
-  std::unordered_set<std::string> streams_;  // whose snapshots are deleted
+  std::unordered_set<std::string> streams_;           // whose snapshots are deleted
+  std::unordered_map<std::string, int64_t> notices_;  // the last of ChangeVersion, by stream
   WriteBatch tombstones_;
-  std::vector<Record> commands_;
-  std::size_t command_bytes_ = 0;
+  std::vector<Record> records_;
+  std::size_t record_bytes_ = 0;
   std::vector<int64_t> positions_;
 };
 
@@ -79,17 +95,22 @@ absl::Status TryFinishErasures(Store* store, const ConsumerGroupMetadata& lock) 
   if (view.unfinished.empty()) return absl::OkStatus();
   const ErasureNotices notices = view.unfinished.All();
   EventRemover remover(store, lock);
-  const auto remove = [&](const RecordSelector& selector, int64_t notice) {
-    return ForEachRecord(store->topic(), {{&selector, 1}, 0, notice},
-                         [&](const RecordView& event) { return remover.Add(event); });
+  const auto remove = [&](const Erasure& erasure, int64_t notice) {
+    const RecordSelector selector = SelectorOfErasure(erasure);
+    return ForEachRecord(store->topic(), {{&selector, 1}, 0, notice}, [&](const RecordView& event) {
+      if (!erasure.tag.empty()) {
+        EVENTLOG_RETURN_IF_ERROR(remover.ChangeVersion(view, event.key(), notice));
+      }
+      return remover.Add(event);
+    });
   };
   for (const auto& [stream, notice] : notices.streams) {
     // A repair may have removed all events of the stream, and left its snapshot.
     EVENTLOG_RETURN_IF_ERROR(remover.DeleteSnapshot(stream));
-    EVENTLOG_RETURN_IF_ERROR(remove(SelectorOfStream(stream), notice.position));
+    EVENTLOG_RETURN_IF_ERROR(remove({.stream = stream}, notice.position));
   }
   for (const auto& [tag, notice] : notices.tags) {
-    EVENTLOG_RETURN_IF_ERROR(remove({Header{kTagHeader, tag}}, notice.position));
+    EVENTLOG_RETURN_IF_ERROR(remove({.tag = tag}, notice.position));
   }
   EVENTLOG_RETURN_IF_ERROR(remover.Flush());
   EVENTLOG_ASSIGN_OR_RETURN(const int64_t tombstones_end, store->snapshots().EndOffset());

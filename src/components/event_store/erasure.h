@@ -1,7 +1,8 @@
 // Erases the events of a stream or a tag:
 // 1. Append the notice. From then on every view hides the events, and no snapshot that contains
 //    them can be saved or loaded.
-// 2. Copy their command IDs to new records, and erase the snapshots of their streams.
+// 2. Copy their command IDs to new records, record the new versions of the streams that keep other
+//    events, and erase the snapshots of their streams.
 // 3. Remove the events from all files. This comes last, because step 2 reads them.
 // 4. Append the record that marks the erasure as finished.
 // Steps 2 to 4 are idempotent, so any process can repeat them, also concurrently.

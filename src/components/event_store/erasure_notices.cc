@@ -15,15 +15,16 @@ void ErasureNotices::AddAll(const ErasureNotices& other) {
   for (const auto& [tag, notice] : other.tags) Add({.tag = tag}, notice);
 }
 
-bool ErasureNotices::Include(const EventView& event) const {
-  const auto erases = [&event](const Notices& notices, std::string_view name) {
+int64_t ErasureNotices::NoticeOf(const EventView& event) const {
+  const auto find = [](const Notices& notices, std::string_view name) {
     const auto notice = notices.find(name);
-    return notice != notices.end() && notice->second.position > event.position();
+    return notice == notices.end() ? kStartPosition : notice->second.position;
   };
-  bool includes = erases(streams, event.stream());
-  if (tags.empty()) return includes;
-  for (const std::string_view tag : event.tags()) includes = includes || erases(tags, tag);
-  return includes;
+  int64_t last = find(streams, event.stream());
+  if (!tags.empty()) {
+    for (const std::string_view tag : event.tags()) last = std::max(last, find(tags, tag));
+  }
+  return last > event.position() ? last : kStartPosition;
 }
 
 std::vector<Erasure> ErasureNotices::DueAt(absl::Time time) const {
@@ -62,9 +63,10 @@ void UnfinishedErasures::Finish(int64_t position) {
   Add(std::move(rest));
 }
 
-bool UnfinishedErasures::Include(const EventView& event) const {
-  return std::any_of(layers_.begin(), layers_.end(),
-                     [&event](const auto& layer) { return layer->Include(event); });
+int64_t UnfinishedErasures::NoticeOf(const EventView& event) const {
+  int64_t last = kStartPosition;
+  for (const auto& layer : layers_) last = std::max(last, layer->NoticeOf(event));
+  return last;
 }
 
 ErasureNotices UnfinishedErasures::All() const {

@@ -24,8 +24,9 @@ struct ErasureNotices {
   std::size_t size() const { return streams.size() + tags.size(); }
   void Add(const Erasure& erasure, const Notice& notice);
   void AddAll(const ErasureNotices& other);
-  // Whether one of them includes this event.
-  bool Include(const EventView& event) const;
+  // Returns the position of the last notice that includes this event, or kStartPosition.
+  int64_t NoticeOf(const EventView& event) const;
+  bool Include(const EventView& event) const { return NoticeOf(event) != kStartPosition; }
   // Returns the erasures whose deadline is at or before `time`.
   std::vector<Erasure> DueAt(absl::Time time) const;
   absl::Time FirstDeadline() const;
@@ -39,7 +40,10 @@ class UnfinishedErasures {
   void Add(ErasureNotices added);
   // Removes the notices up to `position`.
   void Finish(int64_t position);
-  bool Include(const EventView& event) const;
+  int64_t NoticeOf(const EventView& event) const;
+  bool Include(const EventView& event) const {
+    return !empty() && NoticeOf(event) != kStartPosition;
+  }
   ErasureNotices All() const;
 
  private:

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
+#include "base/checksum.h"
 #include "event_store/validation.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
@@ -40,9 +42,46 @@ absl::StatusOr<Record> NoticeOf(const Erasure& erasure) {
   return Record{.headers = Headers({kErasureStarted, target})};
 }
 
-Record CommandRecord(std::string_view command_id, int64_t position) {
-  return {.headers =
-              Headers({{kCommandHeader, command_id}, {kPositionHeader, std::to_string(position)}})};
+Record CommandRecord(std::string_view command_id, int64_t position, std::string_view digest) {
+  Headers headers({{kCommandHeader, command_id}, {kPositionHeader, std::to_string(position)}});
+  if (!digest.empty()) headers.Add(kSubjectHeader, digest);
+  return {.headers = std::move(headers)};
+}
+
+Record VersionRecord(int64_t position, int64_t notice) {
+  return {.headers = Headers({{kOutdatedHeader, std::to_string(position)},
+                              {kPositionHeader, std::to_string(notice)}})};
+}
+
+std::string SubjectOf(std::string_view stream, std::vector<std::string_view> tags) {
+  if (!stream.empty()) return fmt::format("={}", stream);
+  std::sort(tags.begin(), tags.end());
+  tags.erase(std::unique(tags.begin(), tags.end()), tags.end());
+  std::string subject;
+  for (const std::string_view tag : tags) subject += fmt::format("{}:{}", tag.size(), tag);
+  return subject;
+}
+
+std::string SubjectDigest(std::string_view command_id, std::string_view subject) {
+  return fmt::format("{:04x}", internal::Hash64(subject, internal::Hash64(command_id)) & 0xffff);
+}
+
+std::string SubjectDigestIn(const RecordView& record) {
+  const HeadersView headers = record.headers();
+  if (!IsEvent(record)) {
+    if (!headers.Last(kPositionHeader).has_value()) return std::string(kNoSubject);
+    return std::string(headers.Last(kSubjectHeader).value_or(""));
+  }
+  return SubjectDigest(headers.Last(kCommandHeader).value_or(""),
+                       SubjectOf(record.key(), TagsIn(record)));
+}
+
+std::vector<std::string_view> TagsIn(const RecordView& record) {
+  std::vector<std::string_view> tags;
+  for (const Header& header : record.headers()) {
+    if (header.key == kTagHeader) tags.push_back(header.value.view());
+  }
+  return tags;
 }
 
 EncodedCommit::EncodedCommit(const std::vector<NewEvent>& events, std::string_view command_id)
@@ -103,7 +142,7 @@ std::vector<RecordSelector> SelectorsOf(const EventQuery& query) {
   std::vector<RecordSelector> selectors(query.empty() ? 1 : 0);
   for (const EventFilter& filter : query) {
     RecordSelector terms;
-    if (!filter.stream.empty()) terms = SelectorOfStream(filter.stream);
+    if (filter.stream.has_value()) terms = SelectorOfStream(*filter.stream);
     for (const std::string& tag : filter.tags) terms.push_back({kTagHeader, tag});
     for (const std::string& type : filter.types) {
       selectors.emplace_back(terms).push_back({kTypeHeader, type});

@@ -17,6 +17,10 @@ namespace eventlog::inline v1::event_store_internal {
 inline constexpr std::string_view kTypeHeader = "@type";  // the first header of an event
 inline constexpr std::string_view kTagHeader = "@tag";
 inline constexpr std::string_view kCommandHeader = "@command";
+inline constexpr std::string_view kOutdatedHeader = "@outdated";
+inline constexpr std::string_view kSubjectHeader = "el.subject";
+inline constexpr std::string_view kNoSubject = "none";  // its value for a command without events
+inline constexpr std::string_view kImportedHeader = "el.imported";
 inline constexpr std::string_view kCommitHeader = "el.commit";
 inline constexpr std::string_view kSchemaHeader = "el.schema";
 inline constexpr std::string_view kDeadlineHeader = "el.deadline";
@@ -36,7 +40,15 @@ Headers HeadersOf(const NewEvent& event);
 // Returns the notice of an erasure. InvalidArgument (kInvalidOption).
 absl::StatusOr<Record> NoticeOf(const Erasure& erasure);
 // Returns the record that keeps the ID of a command whose event at `position` is erased.
-Record CommandRecord(std::string_view command_id, int64_t position);
+Record CommandRecord(std::string_view command_id, int64_t position, std::string_view digest);
+// Returns the record that changes the version of the stream whose last event is at `position` to
+// the position of an erasure notice. It lacks the stream's name, which may be erased later.
+Record VersionRecord(int64_t position, int64_t notice);
+
+// Returns what an event is about: its stream, or without one, the set of its tags.
+std::string SubjectOf(std::string_view stream, std::vector<std::string_view> tags);
+// Returns a hash that is too short to reveal the subject, because it outlives an erasure.
+std::string SubjectDigest(std::string_view command_id, std::string_view subject);
 
 // The records of one commit. They point into this object and into the events.
 class EncodedCommit {
@@ -55,6 +67,7 @@ class EncodedCommit {
 
 // The decoders below treat a malformed header as absent.
 
+std::vector<std::string_view> TagsIn(const RecordView& record);
 // Returns the header's decimal value, which is never negative.
 std::optional<int64_t> NumberIn(const HeadersView& headers, std::string_view name);
 
@@ -64,6 +77,9 @@ struct CommitBounds {
 };
 // Returns the positions of the commit that contains the record.
 CommitBounds CommitOf(const RecordView& record);
+// For a record with a command ID, returns the SubjectDigest of the command's last event, or
+// kNoSubject. Empty if it is unknown.
+std::string SubjectDigestIn(const RecordView& record);
 // Returns what the record erases, if it is an erasure notice.
 std::optional<Erasure> ErasureIn(const RecordView& record);
 // Returns when the events of a notice must be removed from the files.

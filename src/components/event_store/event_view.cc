@@ -15,11 +15,7 @@ std::string_view EventView::type() const {
 }
 
 std::vector<std::string_view> EventView::tags() const {
-  std::vector<std::string_view> tags;
-  for (const Header& header : record_->headers()) {
-    if (header.key == event_store_internal::kTagHeader) tags.push_back(header.value.view());
-  }
-  return tags;
+  return event_store_internal::TagsIn(*record_);
 }
 
 int32_t EventView::schema_version() const {
@@ -62,11 +58,19 @@ Headers CausedBy(const EventView& cause) {
                   {kCausationId, position}});
 }
 
-absl::Status event_store_internal::VerificationError(std::string_view type, bool is_comparable) {
+absl::Status event_store_internal::DifferenceError(const NewEvent& event) {
   return Invalid(fmt::format(
-      "cannot verify the event {}: {}", Quoted(type),
-      is_comparable ? "it decodes to another event; its Serde omits a member, or rounds one"
-                    : "it has no operator=="));
+      "the new event {} would be read with other values: its Serde omits a member, or rounds one; "
+      "store the member, or define an operator== that ignores the difference",
+      Quoted(event.type)));
+}
+
+absl::Status event_store_internal::DecodeError(const NewEvent& event, const absl::Status& why) {
+  return Invalid(fmt::format(
+      "the new event {}, version {}, could not be read if it were stored: {}", Quoted(event.type),
+      event.schema_version,
+      why.ok() ? "the aggregate of its stream lacks this type and version; add it to the variant"
+               : internal::ToStd(why.message())));
 }
 
 absl::Status event_store_internal::DecodeError(const EventView& event, const absl::Status& why) {

@@ -7,6 +7,7 @@
 #include "event_store/erasure.h"
 #include "event_store/event_format.h"
 #include "event_store/page_reader.h"
+#include "event_store/stream_version.h"
 #include "event_store/subscriber.h"
 #include "event_store/validation.h"
 #include "eventlog/event_store.h"
@@ -109,7 +110,9 @@ absl::StatusOr<int64_t> EventStore::Version(std::string_view stream) const {
   EventPage page;
   EVENTLOG_RETURN_IF_ERROR(
       Read({{.stream = std::string(stream)}}, {.limit = 1, .backwards = true}, &page));
-  return page.empty() ? kNoStream : page[0].position();
+  if (page.empty()) return kNoStream;
+  EVENTLOG_ASSIGN_OR_RETURN(const event_store_internal::StoreView view, state_->View());
+  return VersionOf(*state_, view, stream, page[0].position());
 }
 
 absl::StatusOr<EventStoreDescription> EventStore::Describe() const {

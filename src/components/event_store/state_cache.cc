@@ -16,11 +16,13 @@ class LruStateCache final : public StateCache {
   Entry Take(std::string_view stream) override {
     const internal::MutexLock lock(&mutex_);
     const auto found = by_stream_.find(stream);
-    return found == by_stream_.end() ? Entry() : std::exchange(found->second->second, {});
+    if (found == by_stream_.end()) return {};
+    Slots& slots = found->second->second;
+    return std::exchange(slots.newest, std::exchange(slots.spare, {}));
   }
 
   void Put(std::string_view stream, Entry entry) override {
-    if (entry.mark.version == kNoStream) return;
+    if (entry.mark.position == kNoStream) return;
     List dropped;
     const internal::MutexLock lock(&mutex_);
     // After an erasure the other states are useless, and may contain erased data.
@@ -31,18 +33,25 @@ class LruStateCache final : public StateCache {
     if (const auto found = by_stream_.find(stream); found != by_stream_.end()) {
       recent_.splice(recent_.begin(), recent_, found->second);
     } else {
-      recent_.emplace_front(stream, Entry());
+      recent_.emplace_front(stream, Slots());
       by_stream_.emplace(recent_.front().first, recent_.begin());
     }
-    Entry& cached = recent_.front().second;
-    if (cached.mark.version < entry.mark.version) std::swap(cached, entry);
+    Slots& slots = recent_.front().second;
+    for (Entry* const cached : {&slots.newest, &slots.spare}) {
+      if (cached->mark.position < entry.mark.position) std::swap(*cached, entry);
+    }
     if (recent_.size() <= capacity_) return;
     by_stream_.erase(recent_.back().first);
     dropped.splice(dropped.end(), recent_, std::prev(recent_.end()));
   }
 
  private:
-  using List = std::list<std::pair<std::string, Entry>>;
+  // A command holds its state until its commit is durable. Concurrent readers use the spare one.
+  struct Slots {
+    Entry newest;
+    Entry spare;
+  };
+  using List = std::list<std::pair<std::string, Slots>>;
 
   const std::size_t capacity_;
   internal::Mutex mutex_;

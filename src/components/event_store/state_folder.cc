@@ -6,6 +6,7 @@
 #include "event_store/command_attempt.h"
 #include "event_store/event_format.h"
 #include "event_store/page_reader.h"
+#include "event_store/stream_version.h"
 #include "event_store/validation.h"
 
 namespace eventlog::inline v1::event_store_internal {
@@ -24,11 +25,11 @@ absl::Status CheckSnapshotOptions(const StateFolder& folder) {
 absl::StatusOr<bool> CanContinue(CommandAttempt* attempt, std::string_view stream,
                                  const StreamMark& mark) {
   Store* const store = attempt->store();
-  if (mark.version > attempt->view().head) {
+  if (mark.position > attempt->view().head) {
     // Starting over is cheaper than reading the whole stream. Only the first attempt does so,
     // because a slow command that only reads would otherwise never finish.
     EVENTLOG_ASSIGN_OR_RETURN(const StoreView now, store->View());
-    if (mark.version > now.head || !attempt->is_first()) return false;
+    if (mark.position > now.head || !attempt->is_first()) return false;
     return attempt->Restart("the stream has changed");
   }
   // The timestamp reveals that a repair has replaced the event.
@@ -36,7 +37,7 @@ absl::StatusOr<bool> CanContinue(CommandAttempt* attempt, std::string_view strea
   EventPage last;
   EVENTLOG_RETURN_IF_ERROR(
       PageReader(store, {&selector, 1}, &last)
-          .ReadAt(attempt->view(), {.after = mark.version - 1, .before = mark.version + 1}));
+          .ReadAt(attempt->view(), {.after = mark.position - 1, .before = mark.position + 1}));
   return !last.empty() && absl::ToUnixMillis(last[0].timestamp()) == mark.timestamp_ms;
 }
 
@@ -44,7 +45,7 @@ absl::StatusOr<bool> CanContinue(CommandAttempt* attempt, std::string_view strea
 absl::Status ChooseStart(const StateFolder& folder, CommandAttempt* attempt,
                          std::string_view stream, StreamMark* mark) {
   const StoreView& view = attempt->view();
-  if (mark->version != kNoStream) {
+  if (mark->position != kNoStream) {
     if (!attempt->buffers_reads() && mark->last_erasure == view.last_erasure) {
       EVENTLOG_ASSIGN_OR_RETURN(const bool is_valid, CanContinue(attempt, stream, *mark));
       if (is_valid) return absl::OkStatus();
@@ -71,7 +72,7 @@ void SaveSnapshot(const StateFolder& folder, CommandAttempt* attempt, std::strin
         stream, Invalid("it decodes to another state; its Serde omits a member, or rounds one"));
   }
   snapshots.Save(attempt->view(), stream,
-                 {std::string(folder.snapshot_format), mark.version, mark.timestamp_ms,
+                 {std::string(folder.snapshot_format), mark.position, mark.timestamp_ms,
                   mark.last_erasure, *std::move(bytes)});
 }
 
@@ -94,8 +95,15 @@ absl::Status StateFolder::Load(const EventStore& store, Command& command, std::s
     return absl::OkStatus();
   };
   EVENTLOG_RETURN_IF_ERROR(
-      attempt->Read({{.stream = std::string(stream)}}, mark->version, advance));
-  if (snapshot_every > 0 && mark->unsaved_events >= snapshot_every &&
+      attempt->Read({{.stream = std::string(stream)}}, mark->position, advance));
+  mark->last_erasure = attempt->view().last_erasure;
+  // A version is kept with the state, unless it comes from a rehearsal at an earlier head.
+  if (!mark->has_final_version || attempt->is_rehearsal()) {
+    EVENTLOG_ASSIGN_OR_RETURN(
+        mark->version, VersionOf(*attempt->store(), attempt->view(), stream, mark->position));
+    mark->has_final_version = !attempt->is_rehearsal() && mark->position != kNoStream;
+  }
+  if (snapshot_every > 0 && mark->unsaved_events >= snapshot_every && !attempt->is_rehearsal() &&
       attempt->store()->log().CheckWritable().ok()) {
     SaveSnapshot(*this, attempt, stream, *mark);
     mark->unsaved_events = 0;

@@ -18,11 +18,13 @@ absl::Status CheckTags(const std::vector<std::string>& tags) {
 }
 
 absl::Status CheckFilter(const EventFilter& filter) {
-  if (filter.stream.empty() && filter.tags.empty() && filter.types.empty()) {
+  if (!filter.stream.has_value() && filter.tags.empty() && filter.types.empty()) {
     return Invalid("it has no stream, tag or type; use an empty query to match all events");
   }
   for (const std::string& type : filter.types) EVENTLOG_RETURN_IF_ERROR(CheckName("a type", type));
-  EVENTLOG_RETURN_IF_ERROR(CheckOptionalName("the stream name", filter.stream));
+  if (filter.stream.has_value()) {
+    EVENTLOG_RETURN_IF_ERROR(CheckName("the stream name", *filter.stream));
+  }
   return CheckTags(filter.tags);
 }
 
@@ -52,6 +54,7 @@ absl::Status CheckAtLeast(std::string_view what, int64_t value, int64_t minimum)
 }
 
 absl::Status CheckEvent(const NewEvent& event) {
+  EVENTLOG_RETURN_IF_ERROR(event.encoding_error);
   EVENTLOG_RETURN_IF_ERROR(CheckName("the type", event.type));
   EVENTLOG_RETURN_IF_ERROR(CheckOptionalName("the stream name", event.stream));
   EVENTLOG_RETURN_IF_ERROR(CheckAtLeast("schema_version", event.schema_version, 1));

@@ -22,7 +22,8 @@ set(programs misuse/copied_consumer.cc misuse/copied_log.cc misuse/copied_record
   misuse/number_as_timeout.cc misuse/ok_bytes_of_every_kind.cc misuse/ok_handles_as_members.cc
   misuse/ok_lists_and_relays.cc misuse/rejected_without_reason.cc misuse/seek_nowhere.cc
   misuse/size_as_partitions.cc misuse/stored_bytes_view.cc misuse/stored_headers.cc
-  misuse/stored_record.cc misuse/zero_as_value.cc misuse/ok_primary_serde.cc)
+  misuse/stored_record.cc misuse/zero_as_value.cc misuse/ok_primary_serde.cc
+  misuse/ok_members_serde.cc misuse/omitted_member.cc)
 if(TARGET eventlog_streams)
   list(APPEND programs
     ../../components/streams/misuse/counter_in_a_lambda.cc

@@ -62,8 +62,15 @@ TEST_CASE_METHOD(StoreWithHistory,
   CHECK_THAT(Run("import", {}, "copy", exported.out).err, Catch::Contains("is not empty"));
   const OpenStore original({.directory = directory});
   const OpenStore copy({.directory = root / "copy"});
-  for (const char* id : {"first", "empty", "second", "third"}) {
-    CHECK(copy.Add("s", "", {}, id) == original.Add("s", "", {}, id));
+  const std::pair<std::string, std::vector<NewEvent>> commands[] = {
+      {"first", {{"order-1", "Placed"}, {"\xff", "T"}, {"gone", "T"}}},
+      {"empty", {}},
+      {"second", {{"order-2", "Note"}}},
+      {"third", {{"hidden", "Note"}}}};
+  for (const auto& [id, events] : commands) {
+    CHECK(Must(copy.store.Append(events, {id})).position ==
+          Must(original.store.Append(events, {id})).position);
+    CHECK(absl::IsInvalidArgument(copy.store.Append({{"other", "Note"}}, {id}).status()));
   }
   CHECK(ReasonOf(copy.store.Subscribe({.after = 100}).status()) == ErrorReason::kLogTruncated);
   EventPage page;
@@ -75,9 +82,13 @@ TEST_CASE_METHOD(StoreWithHistory,
 
 TEST_CASE_METHOD(StoreWithHistory, "an import rejects bad input, and can assign new positions") {
   const std::string exported = Run("export").out;
+  const std::string with_id = "{\"type\":\"T\",\"command_id\":\"id\"}\n";
+  const std::string large = R"({"type":"T","data":")" + std::string(600'000, 'x') + "\"}\n";
   const std::pair<std::string, std::string> cases[] = {
       {exported.substr(0, exported.rfind('{')), "the export is incomplete"},
       {"", "the input is empty"},
+      {with_id + with_id, "line 2: an earlier entry has the command ID"},
+      {with_id + large + large + with_id, "line 4: an earlier entry has the command ID"},
       {R"({"type":"T","typo":1})", "line 1: unexpected member \"typo\""},
       {R"({"stream":"s"})", "the type is empty"},
       {R"({"type":"T","position":9999999999})", "cannot follow"},
@@ -95,6 +106,19 @@ TEST_CASE_METHOD(StoreWithHistory, "an import rejects bad input, and can assign 
   CHECK_THAT(Run("read", {"--backwards", "--limit", "1"}, "copy").out, Catch::StartsWith("5  "));
   const OpenStore running({.directory = root / "running", .shared = true});
   CHECK_THAT(Run("import", {}, "running", exported).err, Catch::Contains("--renumber"));
+}
+
+TEST_CASE_METHOD(StoreWithHistory, "an import keeps the version that an erasure has changed") {
+  int64_t version = 0;
+  {
+    const OpenStore open({.directory = directory});
+    open.Add("mixed", "SECRET", {"ann"});
+    open.Add("mixed", "kept");
+    version = Must(open.store.Hide({{.tag = "ann"}}, absl::Hours(1))).position;
+    if (GENERATE(false, true)) Must(open.store.FinishErasures());
+  }
+  CHECK(Run("import", {}, "copy", Run("export").out).exit_code == 0);
+  CHECK(Must(OpenStore({.directory = root / "copy"}).store.Version("mixed")) == version);
 }
 
 TEST_CASE_METHOD(StoreWithHistory, "an operator lists names and erases events") {

@@ -1,4 +1,6 @@
 // Typed events, upcasting and snapshots.
+#include <stdexcept>
+
 #include "components/event_store/stores.h"
 #include "eventlog/testing/manual_clock.h"
 
@@ -39,7 +41,7 @@ struct Account {
   void Apply(const Emptied& /*event*/) { cents = 0; }
 };
 
-TEST_CASE("an aggregate is folded from upcast events, and a repeated command is not decided") {
+TEST_CASE("an aggregate is folded from upcast events, and a repeated command is not rejected") {
   const OpenStore open;
   Must(open.store.Append({EncodeEvent("a", Paid{1}), EncodeEvent("a", DepositedV1{2}),
                           EncodeEvent("a", Deposited{3})}));
@@ -131,7 +133,7 @@ TEST_CASE("a command applies only the events since the cached state", "[not-lead
     return std::to_string(size) + "/" + std::to_string(Drawer::applied);
   };
   for (const char* stream : {"a", "a", "a", "b", "c"}) open.Add(stream, "old", {stream, "old"});
-  CHECK(add("a") == "3/3");
+  CHECK(add("a") == "3/4");
   open.Add("a", "");
   CHECK(add("a") == "5/2");
   CHECK(Must(drawers.Load("a")).notes.size() == 6);
@@ -144,11 +146,11 @@ TEST_CASE("a command applies only the events since the cached state", "[not-lead
   SECTION("the least recently used state is dropped") {
     add("b"), add("c");
     CHECK(add("b") == "2/1");
-    CHECK(add("a") == "6/6");
+    CHECK(add("a") == "6/7");
   }
   SECTION("an erasure invalidates it") {
     Must(open.Other().Hide({{.tag = "old"}}, absl::Hours(1)));
-    CHECK(add("a") == "3/3");
+    CHECK(add("a") == "3/4");
     Must(open.Other().FinishErasures());
     CHECK(add("a") == "4/1");
   }
@@ -191,7 +193,7 @@ TEST_CASE("an aggregate is loaded as of a position or a time, and may skip unkno
 struct Renamed {
   static constexpr std::string_view kType = "Renamed";
   std::string first, last;
-  using Serde = MembersSerde<&Renamed::first>;
+  using Serde = MembersSerde<&Renamed::first>::Omitting<&Renamed::last>;
   bool operator==(const Renamed&) const = default;
 };
 struct Person {
@@ -199,24 +201,93 @@ struct Person {
   void Apply(const Renamed& /*event*/) {}
 };
 
-TEST_CASE("verify_events rejects an event that would lose a member") {
+TEST_CASE("an event that would lose a member is rejected, unless verify_events is false") {
   const OpenStore open;
-  const Aggregates<Person> people(open.store, {.verify_events = true});
-  const auto rename = [&](const std::string& last) {
+  const auto rename = [&](const std::string& last, const AggregateOptions& options = {}) {
     const auto decide = [&](const Person&) {
       return std::vector<Person::Event>{Renamed{"a", last}};
     };
-    return people.Execute("p", "", decide).status();
+    return Aggregates<Person>(open.store, options).Execute("p", "", decide).status();
   };
   Must(rename(""));
   CHECK_THAT(rename("b").ToString(), Catch::Contains("omits a member"));
+  CHECK(absl::IsInvalidArgument(open.store.Append({EncodeEvent("p", Renamed{"a", "b"})}).status()));
   CHECK(ReadAll(open.store).size() == 1);
+  Must(rename("b", {.verify_events = false}));
+}
+
+struct Removed {
+  static constexpr std::string_view kType = "Removed";
+};
+struct Pile {
+  using Event = std::variant<Note, Removed>;
+  Texts notes;
+  int removals = 0;
+  void Apply(const Note& note) { notes.push_back(note.text); }
+  void Apply(const Removed& /*event*/) {
+    ++removals;
+    if (notes.empty()) throw std::out_of_range("the pile is empty");
+    notes.pop_back();
+  }
+};
+
+TEST_CASE("a command whose event cannot be applied stores nothing, and changes no cached state") {
+  const OpenStore open;
+  const Aggregates<Pile> piles(open.store);
+  const auto execute = [&](const std::vector<Pile::Event>& events) {
+    return piles.Execute("a", "", [&](const Pile&) { return events; });
+  };
+  const auto append = [&](const NewEvent& event) {
+    return open.store.Execute("", [&](Command& command) {
+      absl::Status loaded = piles.Load(command, "a").status();
+      command.Append(EncodeEvent("a", Removed()));
+      command.Append(event);
+      return loaded;
+    });
+  };
+  Must(execute({Note{"x"}}));
+  CHECK_THROWS_AS(execute({Removed(), Removed()}), std::out_of_range);
+  CHECK_THROWS_AS(append(EncodeEvent("a", Removed())), std::out_of_range);
+  CHECK_THAT(append({"a", "Unknown"}).status().ToString(), Catch::Contains("could not be read"));
+  CHECK(ReasonOf(execute({Note{std::string(2 << 20, 'x')}}).status()) ==
+        ErrorReason::kRecordTooLarge);
+  CHECK(ReadAll(open.store) == Texts{"x"});
+  CHECK(Must(piles.Get("a"))->notes == Texts{"x"});
+  CHECK(Must(piles.Get("a"))->removals == 0);
+}
+
+TEST_CASE("a load includes the events of its command, and those of a lost attempt are dropped") {
+  const OpenStore open;
+  const Aggregates<Pile> piles(open.store);
+  int attempts = 0;
+  Must(open.store.Execute("", [&](Command& command) {
+    const auto before = Must(piles.Get(command, "a"));
+    const std::size_t size = before->notes.size();
+    for (std::size_t added = 1; added <= 2; ++added) {
+      command.Append(EncodeEvent("a", Note{"own"}));
+      command.Append(EncodeEvent("b", Note{"other"}));
+      CHECK(Must(piles.Get(command, "a"))->notes.size() == size + added);
+      CHECK(Must(piles.Load(command, "a")).notes.size() == size + added);
+    }
+    CHECK(before->notes.size() == size);
+    if (++attempts == 1) open.Add("a", "rival");
+    return absl::OkStatus();
+  }));
+  int64_t version = kNoStream;
+  CHECK(Must(piles.Get("a", &version))->notes == Texts{"rival", "own", "own"});
+  CHECK(version == 3);
+}
+
+TEST_CASE("a repeated append may have stored its event under an earlier name") {
+  const OpenStore open;
+  Must(open.store.Append({EncodeEvent("a", Paid{1})}, {"id"}));
+  CHECK(Must(open.store.Append({EncodeEvent("a", Deposited{100})}, {"id"})).is_duplicate);
 }
 
 struct Incomplete {
   using Event = Notebook::Event;
   int32_t listed = 0, omitted = 0;
-  using Serde = MembersSerde<&Incomplete::listed>;
+  using Serde = MembersSerde<&Incomplete::listed>::Omitting<&Incomplete::omitted>;
   bool operator==(const Incomplete&) const = default;
   void Apply(const Note& /*note*/) { ++omitted; }
 };

@@ -216,7 +216,8 @@ TEST_CASE("an invalid event is rejected with its index and the cause") {
 TEST_CASE("invalid queries, positions and handles are rejected") {
   OpenStore open;
   EventPage page;
-  CHECK(absl::IsInvalidArgument(open.store.Read({{.stream = ""}}, {}, &page)));
+  CHECK(absl::IsInvalidArgument(open.store.Read({EventFilter()}, {}, &page)));
+  CHECK(absl::IsInvalidArgument(open.store.Read({{.stream = "", .types = {"T"}}}, {}, &page)));
   CHECK(absl::IsInvalidArgument(open.store.Read({}, {.limit = 0}, &page)));
   CHECK(absl::IsInvalidArgument(open.store.Read({}, {.after = -2}, &page)));
   CHECK(absl::IsInvalidArgument(open.store.Erase({}).status()));

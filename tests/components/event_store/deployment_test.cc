@@ -45,6 +45,25 @@ TEST_CASE("a replicated event store survives a failover, and rejects Erase") {
 // For each path, the file's size and its bytes without trailing zeros.
 using Image = std::map<std::string, std::pair<uint64_t, std::string>>;
 
+Image ImageOf(const SimulatedDisk& disk) {
+  Image image;
+  for (const std::string& path : disk.Files()) {
+    const std::string bytes = disk.Contents(path);
+    image[path] = {bytes.size(), bytes.substr(0, bytes.find_last_not_of('\0') + 1)};
+  }
+  return image;
+}
+
+void WriteImage(const std::string& bytes, FileSystem* disk) {
+  for (auto [path, file] : Must(SerdeFor<Image>::Deserialize(bytes))) {
+    for (std::size_t slash = 0; (slash = path.find('/', slash + 1)) != std::string::npos;) {
+      disk->CreateDirectory(path.substr(0, slash)).IgnoreError();  // it may exist
+    }
+    file.second.resize(file.first);
+    Must(Must(disk->OpenFile(path, FileSystem::Open::kCreateNew))->WriteAt(0, {file.second}));
+  }
+}
+
 Image WriteGoldenStore() {
   SimulatedDisk disk;
   OpenStore open({.directory = "log", .background_thread = false, .file_system = &disk});
@@ -54,24 +73,12 @@ Image WriteGoldenStore() {
   Must(Aggregates<Notebook>(open.store, {1, "1"}).Load("a"));
   Must(open.store.Erase({.stream = "c"}));
   Must(open.log.Close());
-  Image image;
-  for (const std::string& path : disk.Files()) {
-    const std::string bytes = disk.Contents(path);
-    image[path] = {bytes.size(), bytes.substr(0, bytes.find_last_not_of('\0') + 1)};
-  }
-  return image;
+  return ImageOf(disk);
 }
 
 TEST_CASE("the golden event store opens with its index, snapshot and command IDs", "[not-leader]") {
   MemoryFileSystem disk;
-  for (auto [path, file] :
-       Must(SerdeFor<Image>::Deserialize(Golden("event_store", ToBytes(WriteGoldenStore()))))) {
-    for (std::size_t slash = 0; (slash = path.find('/', slash + 1)) != std::string::npos;) {
-      disk.CreateDirectory(path.substr(0, slash)).IgnoreError();  // it may exist
-    }
-    file.second.resize(file.first);
-    Must(Must(disk.OpenFile(path, FileSystem::Open::kCreateNew))->WriteAt(0, {file.second}));
-  }
+  WriteImage(Golden("event_store", ToBytes(WriteGoldenStore())), &disk);
   const OpenStore open(
       {.directory = "log", .open_mode = OpenMode::kExisting, .file_system = &disk});
   EventPage page;
@@ -81,10 +88,29 @@ TEST_CASE("the golden event store opens with its index, snapshot and command IDs
   CHECK(page[0].commit_position() == 1);
   CHECK(page[1].schema_version() == 2);
   CHECK(open.Add("a", "", {}, "kept") == 1);
-  CHECK(open.Add("a", "", {}, "erased") == 2);
+  CHECK(Must(open.store.Append({{"a", "Note"}, {"b", "T"}}, {"kept"})).is_duplicate);
+  CHECK(absl::IsInvalidArgument(open.store.Append({{"c", "Note"}}, {"kept"}).status()));
+  CHECK(open.Add("c", "", {}, "erased") == 2);
   const Notebook notebook = Must(Aggregates<Notebook>(open.store, {1, "1"}).Load("a"));
   CHECK(notebook.text == "x");
   CHECK(notebook.applied == 0);
+}
+
+TEST_CASE("the golden partial erasure keeps its version and the subject of its command",
+          "[not-leader]") {
+  SimulatedDisk written;
+  OpenStore writer({.directory = "log", .background_thread = false, .file_system = &written});
+  writer.Add("a", "x", {"t"}, "erased");
+  writer.Add("a", "y");
+  writer.Erase({.tag = "t"});
+  Must(writer.log.Close());
+  MemoryFileSystem disk;
+  WriteImage(Golden("event_store_erasure", ToBytes(ImageOf(written))), &disk);
+  const OpenStore open(
+      {.directory = "log", .open_mode = OpenMode::kExisting, .file_system = &disk});
+  CHECK(Must(open.store.Version("a")) == 2);
+  CHECK(open.Add("a", "", {}, "erased") == 0);
+  CHECK(absl::IsInvalidArgument(open.store.Append({{"b", "Note"}}, {"erased"}).status()));
 }
 
 }  // namespace

@@ -52,6 +52,7 @@ struct StoreWithSecrets {
     REQUIRE(ReadAll(now.store, {{.tags = {"SECRET-tag"}}}).empty());
     REQUIRE(Must(now.store.Version("SECRET-stream")) == kNoStream);
     REQUIRE(LoadText(now.store, "mixed") == "kept");
+    REQUIRE(Must(now.store.Version("mixed")) > last);
     REQUIRE(Must(now.store.Append({{"mixed", "Note"}}, {"command"})).position == last);
   }
 
@@ -158,6 +159,34 @@ TEST_CASE("every subscription receives an erasure notice in order, and the strea
   CHECK(PollOnce(&live) == Texts{"2"});
   auto rebuilt = Must(open.store.Subscribe({}));
   CHECK(PollOnce(&rebuilt) == Texts{"-a", "2"});
+}
+
+TEST_CASE("an erasure changes the version of exactly the streams that it changes", "[not-leader]") {
+  const OpenStore open;
+  const Aggregates<Notebook> notebooks(open.store);
+  const int64_t first = open.Add("a", "0", {"first"});
+  const int64_t middle = open.Add("a", "1");
+  const int64_t other = open.Add("b", "");
+  int64_t version = open.Add("a", "2", {"last"});
+  const auto append = [&](int64_t expected) {
+    return open.store.Append({{"a", "Note", "3", {}, expected}}).status();
+  };
+  const bool finishes = GENERATE(false, true);
+  for (const char* tag : {"first", "last"}) {
+    const int64_t notice = Must(open.store.Hide({{.tag = tag}}, absl::Hours(1))).position;
+    Must(open.store.Hide({{.tag = "unrelated"}}, absl::Hours(1)));
+    if (finishes) Must(open.store.FinishErasures());
+    for (const int64_t stale : {first, middle, version}) {
+      CHECK(ActualOffset(append(stale)) == notice);
+    }
+    Must(notebooks.Get("a", &version));
+    CHECK(version == notice);
+    CHECK(Must(open.Other().Version("a")) == notice);
+    CHECK(Must(open.store.Version("b")) == other);
+  }
+  Must(append(version));
+  CHECK(Must(notebooks.Get("a", &version))->text == "13");
+  CHECK(version == Must(open.store.Describe()).head);
 }
 
 TEST_CASE("an erasure keeps more command IDs than fit into one write", "[not-leader]") {

@@ -17,7 +17,7 @@ bool Has(const Texts& texts, const std::string& text) {
 
 bool Matches(const EventQuery& query, const NewEvent& event) {
   return query.empty() || std::any_of(query.begin(), query.end(), [&](const EventFilter& filter) {
-           return (filter.stream.empty() || filter.stream == event.stream) &&
+           return (!filter.stream.has_value() || filter.stream == event.stream) &&
                   (filter.types.empty() || Has(filter.types, event.type)) &&
                   std::all_of(filter.tags.begin(), filter.tags.end(),
                               [&](const std::string& tag) { return Has(event.tags, tag); });
@@ -29,8 +29,9 @@ class StoreModel {
   explicit StoreModel(uint64_t seed) : rng_(seed) {}
 
   void Step(const EventStore& store) {
+    if (hidden_steps_ > 0 && --hidden_steps_ == 0) Must(store.FinishErasures());
     head_ = Must(store.Describe()).head;
-    if (rng_.Chance(4)) return Erase(store);
+    if (hidden_steps_ == 0 && rng_.Chance(4)) return Erase(store);
     rng_.Chance(170) ? Append(store) : Read(store);
   }
 
@@ -65,12 +66,15 @@ class StoreModel {
       event = {Name(), Name(), std::to_string(rng_.Next()) + std::string(rng_.Below(300), '.'),
                Names()};
     }
-    const int64_t version = Last({{.stream = events[0].stream}});
+    const std::string id = std::to_string(rng_.Below(2000));
+    if (commands_.contains(id)) events = commands_[id].second;
+    int64_t version = Last({{.stream = events[0].stream}});
+    if (version != kNoStream) version = std::max(version, erasures_[events[0].stream]);
+    REQUIRE(Must(store.Version(events[0].stream)) == version);
     events[0].expected_version = rng_.Chance(240) ? version : Position();
     EventCondition condition = {Query()};
     const int64_t last = Last(condition.fail_if_events_match);
     condition.after = rng_.Chance(220) ? last : std::max<int64_t>(last - 1, -1);
-    const std::string id = std::to_string(rng_.Below(2000));
     const auto result = store.Append(events, {id, {condition}});
     if (commands_.contains(id)) {
       REQUIRE(Must(result).is_duplicate);
@@ -79,9 +83,9 @@ class StoreModel {
       return;
     } else {
       for (const NewEvent& event : events) events_[++head_] = event;
-      commands_[id] = head_;
+      commands_[id] = {head_, events};
     }
-    REQUIRE(Must(result).position == commands_[id]);
+    REQUIRE(Must(result).position == commands_[id].first);
   }
 
   void Read(const EventStore& store) {
@@ -104,16 +108,23 @@ class StoreModel {
   void Erase(const EventStore& store) {
     Erasure erasure;
     (rng_.Chance(128) ? erasure.stream : erasure.tag) = Name();
-    Must(store.Erase(erasure));
+    const int64_t notice = rng_.Chance(128) ? Must(store.Erase(erasure))
+                                            : Must(store.Hide({erasure}, absl::Hours(1))).position;
+    if (!Must(store.Describe()).unfinished_erasures.empty()) hidden_steps_ = 5;
     std::erase_if(events_, [&](const auto& entry) {
-      return entry.second.stream == erasure.stream || Has(entry.second.tags, erasure.tag);
+      const NewEvent& event = entry.second;
+      if (event.stream != erasure.stream && !Has(event.tags, erasure.tag)) return false;
+      erasures_[event.stream] = notice;
+      return true;
     });
   }
 
   Rng rng_;
   int64_t head_ = kStartPosition;
+  int hidden_steps_ = 0;  // until the hidden events are removed
   std::map<int64_t, NewEvent> events_;
-  std::map<std::string, int64_t> commands_;
+  std::map<std::string, int64_t> erasures_;  // the last one that changed each stream
+  std::map<std::string, std::pair<int64_t, std::vector<NewEvent>>> commands_;
 };
 
 TEST_CASE("queries, conditions, command IDs and erasures agree with a model", "[once]") {

@@ -33,6 +33,9 @@ constexpr std::size_t kMaxPositions = 1 << 22;
 struct Progress {
   std::atomic<int> commands;
   std::atomic<int> next[kWriterProcesses * kThreadsEach];  // each writer's unacknowledged command
+  // A repeated command must have the term of its first try.
+  std::atomic<int> sent[kWriterProcesses * kThreadsEach];
+  std::atomic<int> terms[kWriterProcesses * kThreadsEach][2];
   std::atomic<int64_t> last_position[kWriterProcesses * kThreadsEach][2];
   // The live projection: for each position, the hash of all events up to it.
   uint64_t digests[kMaxPositions];
@@ -63,9 +66,13 @@ absl::Status Book(Command& command, const std::string& id, int term, Rng rng) {
 absl::Status Write(const EventStore& store, int writer, Progress* progress) {
   for (int number = std::max(progress->next[writer] - 1, 0);; progress->next[writer] = ++number) {
     const std::string id = fmt::format("{}.{}", writer, number);
-    const auto result = store.Execute(id, [&](Command& command) {
-      return Book(command, id, progress->commands / kCommandsPerTerm, Rng(internal::Hash64(id)));
-    });
+    std::atomic<int>& term = progress->terms[writer][number % 2];
+    if (number == progress->sent[writer]) {
+      term = progress->commands / kCommandsPerTerm;
+      ++progress->sent[writer];
+    }
+    const auto result = store.Execute(
+        id, [&](Command& command) { return Book(command, id, term, Rng(internal::Hash64(id))); });
     if (absl::IsInternal(result.status())) return Write(store, writer, progress);  // 3 owners died
     EVENTLOG_RETURN_IF_ERROR(result);
     const int64_t before = progress->last_position[writer][number % 2].exchange(result->position);

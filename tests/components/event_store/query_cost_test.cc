@@ -39,7 +39,7 @@ EventFilter FilterLike(const NewEvent& event, const NewEvent& other, std::mt1993
 }
 
 bool Matches(const NewEvent& event, const EventFilter& filter) {
-  return (filter.stream.empty() || filter.stream == event.stream) &&
+  return (!filter.stream.has_value() || filter.stream == event.stream) &&
          filter.types[0] == event.type &&
          std::ranges::all_of(filter.tags, [&](const std::string& tag) {
            return std::ranges::count(event.tags, tag) > 0;
@@ -85,7 +85,7 @@ TEST_CASE("the work of a query is linear in its filters, and bounded by their ra
     while (query.size() < (round % 10 == 9 ? 100 : 1 + round % 3)) {
       const EventFilter& filter = query.emplace_back(
           FilterLike(events[random() % events.size()], events[random() % events.size()], &random));
-      int64_t rarest = counts[filter.stream.empty() ? "all" : filter.stream];
+      int64_t rarest = counts[filter.stream.value_or("all")];
       for (const std::string& name : filter.tags) rarest = std::min(rarest, counts[name]);
       rarest_sum += std::min(rarest, counts[filter.types[0]]);
     }

@@ -90,7 +90,7 @@ struct Notebook {
   using Event = std::variant<Note>;
   std::string text;
   int applied = 0;  // since the snapshot
-  using Serde = MembersSerde<&Notebook::text>;
+  using Serde = MembersSerde<&Notebook::text>::Omitting<&Notebook::applied>;
 
   void Apply(const Note& note) {
     text += note.text;

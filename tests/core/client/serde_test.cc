@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "absl/strings/escaping.h"
@@ -72,6 +73,8 @@ TEST_CASE("standard types have the documented encodings") {
   CHECK(RoundTrip(absl::InfiniteFuture()) == "7fffffffffffffff00000000");
   CHECK(RoundTrip(absl::InfinitePast()) == "800000000000000000000000");
   CHECK(RoundTrip(std::chrono::sys_seconds(std::chrono::seconds(3))) == "0000000000000003");
+  CHECK(RoundTrip(std::unordered_set<char>{'a', 'b'}) == "6162");
+  CHECK(RoundTrip(std::unordered_set<char>{'b', 'a'}) == "6162");
   RoundTrip(std::unordered_map<std::string, std::vector<Line>>{{"a", {{"b", {}}}}, {"c", {}}});
 }
 

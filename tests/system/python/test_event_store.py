@@ -124,6 +124,8 @@ def test_a_handler_that_is_misused_stores_nothing(store: eventlog.EventStore) ->
         (lambda: store.append(Withdrawn(1), tags="ann"), TypeError, "list of str"),
         (lambda: store.append(Withdrawn(1), metadata={"n": 1}), TypeError, "a str"),  # type: ignore[dict-item]
         (lambda: list(store.read(stream="")), ValueError, "empty"),
+        (lambda: store.read(Withdrawn, stream=None), TypeError, "omit it"),  # type: ignore[call-overload]
+        (lambda: eventlog.event(version=3, upcast={2: dict}), ValueError, "version 1 could not be read"),
         (lambda: eventlog.event(name="Withdrawn")(Line), ValueError, "same type name"),
     ]:
         with pytest.raises(error, match=message):
@@ -153,7 +155,7 @@ def test_states_are_cached_and_saved_but_never_shared(store: eventlog.EventStore
         return size, Basket.applied
 
     cached = baskets()
-    cached.append(1, *[Withdrawn(1)] * 2500, Deposited("ann", 2))
+    store.append(*[Withdrawn(1)] * 2500, Deposited("ann", 2), stream="basket-1")
     assert (load(cached), load(cached), load(baskets())) == ((2501, 2501), (2501, 0), (2501, 0))
     assert store.erase(tag="customer:ann", within=timedelta(days=1)) == 1
     assert load(cached) == (2500, 2500)

@@ -7,7 +7,7 @@ import pytest
 pytest.importorskip("Crypto")
 
 from eventsourcing.dcb import tests as dcb  # noqa: E402
-from eventsourcing.persistence import InfrastructureFactory, IntegrityError, StoredEvent  # noqa: E402
+from eventsourcing.persistence import InfrastructureFactory, IntegrityError, OperationalError, StoredEvent  # noqa: E402
 from eventsourcing.tests import persistence as theirs  # noqa: E402
 
 import eventlog  # noqa: E402
@@ -45,6 +45,31 @@ def test_an_aggregate_that_was_loaded_before_its_erasure_is_not_saved(log: event
     recorder.insert_events([StoredEvent(originator_id="kept", originator_version=2, topic="T", state=b"")])
     with pytest.raises(IntegrityError, match="has been erased"):
         recorder.insert_events([StoredEvent(originator_id="erased", originator_version=2, topic="T", state=b"")])
+
+
+def snapshot_recorders(log: eventlog.Log) -> tuple[ours.AggregateRecorder, ours.AggregateRecorder]:
+    events = ours.ApplicationRecorder(log, "app", has_uuids=False)
+    events.insert_events([StoredEvent(originator_id="a", originator_version=1, topic="T", state=b"")])
+    return events, ours.AggregateRecorder(log, "app", purpose="snapshots", has_uuids=False)
+
+
+def test_a_snapshot_that_is_too_large_is_skipped(log: eventlog.Log, caplog: pytest.LogCaptureFixture) -> None:
+    events, snapshots = snapshot_recorders(log)
+    for size in (2 << 20, 20 << 20):
+        large = StoredEvent(originator_id="a", originator_version=2, topic="T", state=bytes(size))
+        snapshots.insert_events([large])
+        with pytest.raises(OperationalError):
+            events.insert_events([large])
+    assert (snapshots.select_events("a"), caplog.text.count("cannot save a snapshot of a")) == ([], 2)
+
+
+def test_a_snapshot_does_not_bring_its_erased_aggregate_back(log: eventlog.Log) -> None:
+    _, snapshots = snapshot_recorders(log)
+    snapshots.insert_events([StoredEvent(originator_id="a", originator_version=1, topic="T", state=b"secret")])
+    assert len(snapshots.select_events("a", desc=True, limit=1)) == 1
+    log.event_store("app.events").erase(stream="a")
+    assert snapshots.select_events("a", desc=True, limit=1) == []
+    assert log.event_store("app.snapshots").streams() == {}
 
 
 def test_the_factory_is_chosen_by_the_environment(directory: Path) -> None:

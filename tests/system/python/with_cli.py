@@ -155,7 +155,7 @@ def test_the_documented_buffer_survives_an_outage_of_the_cluster(
         assert received() == list(range(5000))
 
 
-@eventlog.event(version=2)
+@eventlog.event(version=2, upcast={1: None})
 @dataclass(frozen=True)
 class Listed:
     name: str

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import threading
 from collections import OrderedDict
-from collections.abc import Callable, Iterable, Mapping
-from copy import deepcopy
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from datetime import datetime
 from functools import partial
 from typing import Any, Generic, NamedTuple, TypeVar, TypeVarTuple
@@ -18,11 +18,25 @@ from eventlog._base.time import to_millis
 from eventlog._base.waiting import in_thread
 from eventlog._events import json_codec
 from eventlog._events.comparison import state_difference
-from eventlog._events.event import Commit, NewEvent, Recorded, decode, encode, is_declared, is_event, to_metadata
-from eventlog._events.store_state import Restart, StoreState, check_is_plain, to_command_id
+from eventlog._events.event import (
+    CommandResult,
+    Commit,
+    NewEvent,
+    Recorded,
+    decode,
+    decode_new,
+    encode,
+    is_declared,
+    is_event,
+    to_metadata,
+)
+from eventlog._events.state_copy import StateImage
+from eventlog._events.store_state import Restart, StoreState, check_is_plain
 
 _S = TypeVar("_S")
 _Ts = TypeVarTuple("_Ts")
+
+_MOST_REAPPLIED_EVENTS = 16  # at each load of a handler that alternates between loads and appends
 
 
 class Definition(NamedTuple):
@@ -32,6 +46,22 @@ class Definition(NamedTuple):
     snapshot_format: str
     state_type: Any
     skip_unknown_types: bool
+
+    def apply(self, state: Any, event: object) -> Any:
+        if self.evolve is None:
+            return state if (result := state.apply(event)) is None else result
+        if (result := self.evolve(state, event)) is None and self.initial() is not None:
+            raise TypeError(
+                f"evolve has returned None for a {type(event).__name__}: it must return the new state, which may be "
+                "None only if the initial state is"
+            )
+        return result
+
+    def apply_new(self, state: Any, events: Iterable[NewEvent]) -> Any:
+        for new in events:
+            if not self.skip_unknown_types or is_declared(new[1]):
+                state = self.apply(state, decode_new(new))
+        return state
 
 
 class _Folder:
@@ -47,14 +77,10 @@ class _Folder:
         self.state = self._definition.initial()
 
     def apply(self, page: list[_core.StoredEvent]) -> None:
-        evolve, skips = self._definition.evolve, self._definition.skip_unknown_types
+        apply, skips = self._definition.apply, self._definition.skip_unknown_types
         for stored in page:
-            if skips and not is_declared(stored.type):
-                continue
-            if evolve is not None:
-                self.state = evolve(self.state, decode(stored))
-            elif (result := self.state.apply(decode(stored))) is not None:
-                self.state = result
+            if not skips or is_declared(stored.type):
+                self.state = apply(self.state, decode(stored))
 
     def save(self) -> str | None:
         try:
@@ -98,6 +124,27 @@ class _Cache:
                 self._folders.popitem(last=False)
 
 
+class Loaded:
+    """An aggregate as one attempt of a command has read it."""
+
+    def __init__(self, definition: Definition, version: int, copy_state: Callable[[], Any]) -> None:
+        self._definition = definition
+        self._copy_state = copy_state
+        self._applied = 0  # how many of the attempt's events those copies include
+        self.version = version
+
+    def state_after(self, events: Sequence[NewEvent] = ()) -> Any:
+        """Returns a new object each time, so neither the caller nor a failure can change the cached state.
+
+        `events` begins with those of the previous call.
+        """
+        state = self._definition.apply_new(self._copy_state(), events[self._applied :])
+        if len(events) - self._applied > _MOST_REAPPLIED_EVENTS:
+            with suppress(TypeError, RecursionError):
+                self._copy_state, self._applied = StateImage(state).copy, len(events)
+        return state
+
+
 class Aggregates(Generic[_S]):
     """The aggregates of one category, from `EventStore.aggregates`. An `id` is a str, an int or a UUID."""
 
@@ -120,9 +167,14 @@ class Aggregates(Generic[_S]):
         return self.load_with_version(id)[0] if at is None else self._load_past(self.stream(id), at)
 
     def load_with_version(self, id: object) -> tuple[_S, int]:
-        """Also returns the position of the last event, or `NEW`, for `expected_version`."""
+        """Also returns the stream's version, for `expected_version`."""
         results: list[tuple[_S, int]] = []
-        self._store.execute(None, lambda command: results.append(self._load_in(command, self.stream(id))))
+
+        def handle(command: _core.Command) -> None:
+            loaded = self._load_in(command, self.stream(id))
+            results.append((loaded.state_after(), loaded.version))
+
+        self._store.execute(None, handle)
         return results[-1]
 
     def append(
@@ -134,9 +186,9 @@ class Aggregates(Generic[_S]):
         metadata: Mapping[str, str] | None = None,
         caused_by: Recorded[object] | None = None,
     ) -> Commit:
-        """Appends events without loading the state, as `EventStore.append` does."""
-        encoded = self._encode(id, events, expected_version, to_metadata(metadata, caused_by))
-        return Commit(*self._store.native.append(encoded, to_command_id(command_id), None, -1, [], []))
+        """Like `execute`, for events that do not depend on the state."""
+        encoded = self._encode(id, events, to_metadata(metadata, caused_by))
+        return self._execute(self.stream(id), lambda loaded: encoded, command_id, expected_version)
 
     def execute(
         self,
@@ -147,26 +199,22 @@ class Aggregates(Generic[_S]):
         expected_version: int | None = None,
         metadata: Mapping[str, str] | None = None,
         caused_by: Recorded[object] | None = None,
-    ) -> Commit:
-        """Calls `decide(state, *args)`, and appends what it returns: an event, a list of events, or None.
+    ) -> CommandResult[_S]:
+        """Calls `decide(state, *args)`, and applies and appends what it returns: an event, a list of events, or None.
 
-        If the stream changes in between, it starts over, so `decide` must have no side effects. Its exception rejects
-        the command. The other arguments are as for `EventStore.append`.
+        If the stream changes in between, it starts over, so `decide` must have no side effects. An exception from
+        `decide` or from applying an event rejects the command. The other arguments are as for `EventStore.execute` and
+        `EventStore.append`.
         """
         check_is_plain(decide, "decide")
-        stream, shared = self.stream(id), to_metadata(metadata, caused_by)
-        if expected_version is not None:
-            check_number(expected_version, "expected_version", -1)
+        shared = to_metadata(metadata, caused_by)
 
-        def handle(command: _core.Command) -> None:
-            state, version = self._load_in(command, stream)
-            if expected_version not in (None, version):
-                raise Conflict(f"{stream} has version {version}, not {expected_version}", "CONFLICT", version)
-            decided: Any = decide(state, *args)
+        def new_events(loaded: Loaded) -> list[NewEvent]:
+            decided: Any = decide(loaded.state_after(), *args)
             events = [decided] if is_event(decided) or not isinstance(decided, Iterable | None) else decided or ()
-            command.add(self._encode(id, events, None, shared), [], [])
+            return self._encode(id, events, shared)
 
-        return self._store.execute(command_id, handle)
+        return self._execute(self.stream(id), new_events, command_id, expected_version)
 
     async def aload(self, id: object, *, at: int | datetime | None = None) -> _S:
         """Like `load`, without blocking the event loop."""
@@ -181,35 +229,60 @@ class Aggregates(Generic[_S]):
         expected_version: int | None = None,
         metadata: Mapping[str, str] | None = None,
         caused_by: Recorded[object] | None = None,
-    ) -> Commit:
+    ) -> CommandResult[_S]:
         """Like `execute`, on a thread. A cancelled call may still commit, so pass a `command_id`."""
-        execute: Callable[..., Commit] = partial(self.execute, id, decide, *args)
+        execute: Callable[..., CommandResult[_S]] = partial(self.execute, id, decide, *args)
         return await in_thread(
             execute, command_id=command_id, expected_version=expected_version, metadata=metadata, caused_by=caused_by
         )
 
-    def _encode(
-        self, id: object, events: Iterable[object], expected: int | None, metadata: dict[str, str]
-    ) -> list[NewEvent]:
-        return encode(events, self.stream(id), [f"category:{self._category}"], expected, metadata)
+    def _execute(
+        self, stream: str, new_events: Callable[[Loaded], list[NewEvent]], command_id: str | None, expected: int | None
+    ) -> CommandResult[_S]:
+        if expected is not None:
+            check_number(expected, "expected_version", -1)
+        states: list[_S] = []
 
-    def _load_in(self, command: _core.Command, stream: str) -> tuple[_S, int]:
+        def handle(command: _core.Command) -> None:
+            command.set_target(stream)
+            loaded = self._load_in(command, stream)
+            if expected not in (None, loaded.version):
+                raise Conflict(f"{stream} has version {loaded.version}, not {expected}", "CONFLICT", loaded.version)
+            events = new_events(loaded)
+            states[:] = [loaded.state_after(events)]
+            command.add(events, [], [])
+
+        commit = self._store.execute(command_id, handle)
+        if commit.is_duplicate:
+            return CommandResult(commit, partial(self._load_past, stream, commit.position))
+        return CommandResult(commit, states.pop)
+
+    def _encode(self, id: object, events: Iterable[object], metadata: dict[str, str]) -> list[NewEvent]:
+        return encode(events, self.stream(id), [f"category:{self._category}"], None, metadata)
+
+    def _load_in(self, command: _core.Command, stream: str) -> Loaded:
         cache, definition = self._caches.get(), self._definition
-        folder = cache.take(stream) or _Folder(definition, stream)
+        folder = self._fold(command, stream, cache.take(stream))
+        if (version := folder.mark.version) < 0:
+            return Loaded(definition, version, definition.initial)
+        try:
+            image = StateImage(folder.state)
+        except (TypeError, RecursionError):  # each further copy is a replay
+            unused = [folder.state]
+            return Loaded(definition, version, lambda: unused.pop() if unused else self._fold(command, stream).state)
+        cache.put(stream, folder)
+        return Loaded(definition, version, image.copy)
+
+    def _fold(self, command: _core.Command, stream: str, cached: _Folder | None = None) -> _Folder:
+        definition = self._definition
+        folder = cached or _Folder(definition, stream)
         try:
             command.fold(stream, folder.mark, definition.snapshot_every, definition.snapshot_format, folder)
         except Conflict as error:
-            cache.put(stream, folder)
+            if cached is not None:
+                self._caches.get().put(stream, cached)
             raise Restart(str(error)) from None
-        version = folder.mark.version
-        if version < 0:
-            return folder.state, version
-        try:  # the caller may change its state
-            state = deepcopy(folder.state)
-        except (TypeError, RecursionError):
-            return folder.state, version
-        cache.put(stream, folder)
-        return state, version
+        return folder
 
     def _load_past(self, stream: str, at: int | datetime) -> _S:
         if isinstance(at, datetime):
@@ -238,14 +311,14 @@ def restarting(read: Callable[[Any], _S], query: object) -> _S:
         raise Restart(str(error)) from None
 
 
-def load_in(aggregates: Aggregates[_S], command: _core.Command, id: object) -> _S:
-    return aggregates._load_in(command, aggregates.stream(id))[0]  # noqa: SLF001
+def load_in(aggregates: Aggregates[Any], command: _core.Command, stream: str) -> Loaded:
+    return aggregates._load_in(command, stream)  # noqa: SLF001
 
 
 def encode_for(
     aggregates: Aggregates[Any], id: object, events: Iterable[object], meta: dict[str, str]
 ) -> list[NewEvent]:
-    return aggregates._encode(id, events, None, meta)  # noqa: SLF001
+    return aggregates._encode(id, events, meta)  # noqa: SLF001
 
 
 def store_of(aggregates: Aggregates[Any]) -> StoreState:

@@ -5,10 +5,12 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime
+from functools import cached_property
 from typing import Any, Generic, NamedTuple, TypeAlias, TypeVar, overload
 
 from eventlog import _core
 from eventlog._base.arguments import check_name, check_number
+from eventlog._base.errors import Error
 from eventlog._base.time import from_millis
 from eventlog._events import json_codec
 from eventlog._events.comparison import event_difference
@@ -19,9 +21,17 @@ _T_co = TypeVar("_T_co", covariant=True)
 ANY_VERSION = -2
 _UNDECODED: Any = object()
 
+
+class _AnyStream(str):
+    def __repr__(self) -> str:
+        return "<any stream>"
+
+
+ANY_STREAM: str = _AnyStream()
+
 Upcaster: TypeAlias = Callable[[dict[str, Any]], dict[str, Any]]
-NewEvent: TypeAlias = tuple[str, str, str | bytes, Sequence[str], int, int, dict[str, str]]
-Query: TypeAlias = list[tuple[str, Sequence[str], Sequence[str]]]
+NewEvent: TypeAlias = tuple[str, str, str | bytes, Sequence[str], int, int, dict[str, str], Sequence[str]]
+Query: TypeAlias = list[tuple[str | None, Sequence[str], Sequence[str]]]
 
 
 class _Schema(NamedTuple):
@@ -29,11 +39,12 @@ class _Schema(NamedTuple):
     names: tuple[str, ...]  # the current one first
     version: int
     tags: Callable[[Any], Iterable[str]] | None
-    upcast: Mapping[int, Upcaster]
+    upcast: Mapping[int, Upcaster | None]
 
 
 _by_class: dict[type, _Schema] = {}
 _by_name: dict[str, _Schema] = {}
+_names_by_base: dict[type, tuple[str, ...]] = {}
 
 
 @overload
@@ -44,7 +55,7 @@ def event(
     name: str | None = None,
     version: int = 1,
     tags: Callable[[Any], Iterable[str]] | None = None,
-    upcast: Mapping[int, Upcaster] | None = None,
+    upcast: Mapping[int, Upcaster | None] | None = None,
     renamed_from: Iterable[str] = (),
 ) -> Callable[[type[_T]], type[_T]]: ...
 def event(
@@ -54,18 +65,20 @@ def event(
     name: str | None = None,
     version: int = 1,
     tags: Callable[[Any], Iterable[str]] | None = None,
-    upcast: Mapping[int, Upcaster] | None = None,
+    upcast: Mapping[int, Upcaster | None] | None = None,
     renamed_from: Iterable[str] = (),
 ) -> Any:
     """Declares a dataclass, a pydantic model or a msgspec struct as an event, which is stored as JSON.
 
     name: its type in the store, by default the name of the class. It must be unique in the process. tags: returns the
-    tags of an event. upcast: by older version, a function from that version's fields to those of the next version.
-    renamed_from: earlier names, which queries for the class also match.
+    tags of an event. upcast: by older version, a function from that version's fields to those of the next version,
+    or None if no event of that or an earlier version is stored. renamed_from: earlier names, which queries for the
+    class also match.
 
-    An append raises `ValueError` if the event would not be read as it was written.
+    An append raises `ValueError` if the event would not be read as it was written. A read returns the stored values,
+    even if the class's validators would now reject or change them.
     """
-    check_number(version, "version", 1, 2**31 - 1)
+    _check_upcast(check_number(version, "version", 1, 2**31 - 1), upcast or {})
 
     def declare(kind: type) -> type:
         if not isinstance(kind, type) or not json_codec.is_supported(kind):
@@ -76,6 +89,8 @@ def event(
                 raise ValueError(f"{taken!r} has the same type name as {kind!r}: pass another name=")
         schema = _by_class[kind] = _Schema(kind, names, version, tags, dict(upcast or {}))
         _by_name.update(dict.fromkeys(names, schema))
+        for base in kind.__mro__:
+            _names_by_base[base] = tuple(dict.fromkeys((*_names_by_base.get(base, ()), *names)))
         return kind
 
     return declare if kind is None else declare(kind)
@@ -99,6 +114,30 @@ class Commit(NamedTuple):
     """The command ID was stored before, so nothing was appended, and `position` is the original one."""
 
 
+class CommandResult(Commit, Generic[_T_co]):
+    """The `Commit` of an `execute`, with a `result` that is not part of the tuple."""
+
+    _compute: Callable[[], _T_co] | None
+
+    def __new__(cls, commit: Commit, compute: Callable[[], _T_co] | None) -> CommandResult[_T_co]:
+        instance = super().__new__(cls, *commit)
+        instance._compute = compute
+        return instance
+
+    def __reduce__(self) -> tuple[type[Commit], tuple[int, bool]]:
+        return Commit, (self.position, self.is_duplicate)
+
+    @cached_property
+    def result(self) -> _T_co:
+        """From `Aggregates.execute`, the state after the command, which is loaded from the store for a duplicate.
+
+        From `EventStore.execute`, what the handler has returned. That is not stored, so a duplicate raises `Error`.
+        """
+        if self._compute is None:
+            raise Error(f"a duplicate has no result: check is_duplicate, and read the commit at {self.position}")
+        return self._compute()
+
+
 class Erasure(NamedTuple):
     """The events of a stream or of a tag were erased. The other field is None."""
 
@@ -107,11 +146,16 @@ class Erasure(NamedTuple):
 
 
 class Filter:
-    """Matches the events that have one of the types, are in the stream, and have all tags. Omitted parts match all."""
+    """Matches the events that have one of the types, are in the stream, and have all tags. Omitted parts match all.
 
-    def __init__(self, *types: type | str, stream: str | None = None, tags: Iterable[str] = ()) -> None:
-        self.types = [name for each in types for name in ((each,) if isinstance(each, str) else _schema_of(each).names)]
-        self.stream = None if stream is None else check_name(stream, "stream")
+    A class also matches its subclasses that are declared as events by now.
+    """
+
+    def __init__(self, *types: type | str, stream: str = ANY_STREAM, tags: Iterable[str] = ()) -> None:
+        if stream is None:
+            raise TypeError("stream must be a name, not None: omit it to match every stream")
+        self.types = list(dict.fromkeys(name for each in types for name in _type_names(each)))
+        self.stream = None if stream is ANY_STREAM else check_name(stream, "stream")
         self.tags = to_names(tags, "tags")
 
 
@@ -189,14 +233,14 @@ def to_names(names: Iterable[str], argument: str) -> list[str]:
     return list(names)
 
 
-def to_query(selectors: Sequence[Selector], stream: str | None, tags: Iterable[str]) -> Query:
+def to_query(selectors: Sequence[Selector], stream: str = ANY_STREAM, tags: Iterable[str] = ()) -> Query:
     filters = [each for each in selectors if isinstance(each, Filter)]
     rest = Filter(*(each for each in selectors if not isinstance(each, Filter)), stream=stream, tags=tags)
     if filters and (rest.stream or rest.tags):
         raise TypeError("stream= and tags= do not apply to a Filter: pass them to the Filter")
     if rest.types or rest.stream or rest.tags:
         filters.append(rest)
-    return [(each.stream or "", each.tags, each.types) for each in filters]
+    return [(each.stream, each.tags, each.types) for each in filters]
 
 
 def to_metadata(metadata: Mapping[str, str] | None, cause: Recorded[object] | None) -> dict[str, str]:
@@ -216,30 +260,42 @@ def encode(
     for each in events:
         if isinstance(each, RawEvent):
             own = to_names(each.tags, "tags")
-            encoded.append((name, each.type, each.data, own + shared, version, each.schema_version, metadata))
+            encoded.append((name, each.type, each.data, own + shared, version, each.schema_version, metadata, ()))
         else:
             schema = _schema_of(type(each))
             data = _to_readable_json(each)
             own = [] if schema.tags is None else to_names(schema.tags(each), "the result of tags")
-            encoded.append((name, schema.names[0], data, own + shared, version, schema.version, metadata))
+            current, *former = schema.names
+            encoded.append((name, current, data, own + shared, version, schema.version, metadata, former))
     return encoded
 
 
 def decode(stored: _core.StoredEvent) -> Any:
-    schema = _by_name.get(stored.type)
     try:
-        if schema is None:
-            raise LookupError("no class is declared with @eventlog.event under this name; import its module")
-        if stored.schema_version == schema.version:
-            return json_codec.decoder(schema.kind)(stored.data or b"{}")
-        return _upcast(schema, stored.schema_version, json.loads(stored.data or b"{}"))
+        return _decode(stored.type, stored.schema_version, stored.data)
     except Exception as error:
         where = f"position {stored.position} ({stored.type}, version {stored.schema_version})"
         raise ValueError(f"cannot decode the event at {where}: {error}") from error
 
 
+def decode_new(new: NewEvent) -> Any:
+    """Returns the event as a later load will see it."""
+    try:
+        return _decode(new[1], new[5], new[2] if isinstance(new[2], str) else bytes(new[2]))
+    except Exception as error:
+        raise ValueError(f"the {new[1]} was not stored, because its aggregate cannot read it: {error}") from error
+
+
 def to_erasure(names: tuple[str, str]) -> Erasure:
     return Erasure(names[0] or None, names[1] or None)
+
+
+def _decode(type_name: str, version: int, data: bytes | str) -> Any:
+    if (schema := _by_name.get(type_name)) is None:
+        raise LookupError("no class is declared with @eventlog.event under this name; import its module")
+    if version == schema.version:
+        return json_codec.decoder(schema.kind)(data or b"{}")
+    return _upcast(schema, version, json.loads(data or b"{}"))
 
 
 def _to_readable_json(event: Any) -> str:
@@ -259,11 +315,30 @@ def _upcast(schema: _Schema, version: int, fields: Any) -> Any:
     if version > schema.version:
         raise LookupError(f"this program knows only the versions up to {schema.version}")
     for older in range(version, schema.version):
-        if older not in schema.upcast:
+        if (upcast := schema.upcast.get(older)) is None:
             raise LookupError(f"{schema.kind.__name__} has no upcast function for version {older}")
-        if not isinstance(fields := schema.upcast[older](fields), dict):
+        if not isinstance(fields := upcast(fields), dict):
             raise TypeError(f"the upcast function for version {older} must return a dict, not {type(fields).__name__}")
     return json_codec.decoder(schema.kind)(json_codec.encode(fields))
+
+
+def _check_upcast(version: int, upcast: Mapping[int, Upcaster | None]) -> None:
+    for older, function in upcast.items():
+        check_number(older, "a version in upcast", 1, version - 1)
+        if function is not None and not callable(function):
+            raise TypeError(f"upcast[{older}] must be a function or None, not {function!r}")
+    for older in range(version - 1, 0, -1):
+        if older not in upcast:
+            raise ValueError(
+                f"stored events of version {older} could not be read: add a function as upcast={{{older}: ...}}, or "
+                f"upcast={{{older}: None}} if there are none"
+            )
+        if upcast[older] is None:
+            return
+
+
+def _type_names(kind: type | str) -> Sequence[str]:
+    return (kind,) if isinstance(kind, str) else _names_by_base.get(kind) or _schema_of(kind).names
 
 
 def _schema_of(kind: type) -> _Schema:

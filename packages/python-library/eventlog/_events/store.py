@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from functools import partial
 from typing import Any, TypeVar, overload
 
 from eventlog._base.arguments import check_choice, check_name, check_number
@@ -14,6 +13,8 @@ from eventlog._connect.database import Database, open_database
 from eventlog._events import json_codec
 from eventlog._events.aggregates import Aggregates, Definition
 from eventlog._events.event import (
+    ANY_STREAM,
+    CommandResult,
     Commit,
     Erasure,
     Filter,
@@ -105,43 +106,46 @@ class EventStore:
     ) -> Commit:
         """Appends the events atomically, and returns once they are durable. They have `tags` in addition to their own.
 
-        command_id: if an append with this ID has ever succeeded, nothing is stored. expected_version: raises `Conflict`
-        unless the stream's last event has this position, or with `NEW`, unless it has none. fail_if: raises `Conflict`
-        if an event after the position `after` matches. caused_by: adds the metadata "causation_id", which is that
-        event's position, and "correlation_id", which is that event's, or else its position too.
+        command_id: if an append with this ID has ever succeeded, nothing is stored; raises `ValueError` if that append
+        lacks one of the events, by type and stream, or without a stream, by type and tags. expected_version: raises
+        `Conflict` unless the stream has this version, or with `NEW`, unless it has no events. fail_if: raises
+        `Conflict` if an event after the position `after` matches. caused_by: adds the metadata "causation_id", which is
+        that event's position, and "correlation_id", which is that event's, or else its position too.
         """
         encoded = encode(events, stream, tags, expected_version, to_metadata(metadata, caused_by))
-        query = to_query([fail_if] if isinstance(fail_if, Filter) else list(fail_if or ()), None, ()) or None
+        query = to_query([fail_if] if isinstance(fail_if, Filter) else list(fail_if or ())) or None
         check_number(after, "after", -1)
         return Commit(*self._state.native.append(encoded, to_command_id(command_id), query, after, [], []))
 
     def execute(
         self,
-        handler: Callable[[Transaction], object],
+        handler: Callable[[Transaction], _T],
         *,
         command_id: str | None = None,
         metadata: Mapping[str, str] | None = None,
         caused_by: Recorded[object] | None = None,
-    ) -> Commit:
+    ) -> CommandResult[_T]:
         """Calls `handler(tx)`, and commits what it has appended if nothing that it has read has changed.
 
         Otherwise it starts over, so the handler must have no side effects. It raises `Conflict` after the store's
         `retry_timeout`. The handler's exception rejects the command. It must use `tx`, because calls on the store raise
-        `Error` ("IN_CALLBACK"). The other arguments are as for `append`.
+        `Error` ("IN_CALLBACK"). The other arguments are as for `append`. With a known `command_id`, the handler runs
+        only so that its events can be compared, and its exception is ignored.
         """
         check_is_plain(handler, "the handler")
-        return self._state.execute(
-            command_id, partial(run_handler, self._state, handler, to_metadata(metadata, caused_by))
-        )
+        state, shared = self._state, to_metadata(metadata, caused_by)
+        results: list[_T] = []
+        commit = state.execute(command_id, lambda command: results.append(run_handler(state, handler, shared, command)))
+        return CommandResult(commit, None if commit.is_duplicate else results.pop)
 
     async def aexecute(
         self,
-        handler: Callable[[Transaction], object],
+        handler: Callable[[Transaction], _T],
         *,
         command_id: str | None = None,
         metadata: Mapping[str, str] | None = None,
         caused_by: Recorded[object] | None = None,
-    ) -> Commit:
+    ) -> CommandResult[_T]:
         """Like `execute`, on a thread. A cancelled call may still commit, so pass a `command_id`."""
         return await in_thread(self.execute, handler, command_id=command_id, metadata=metadata, caused_by=caused_by)
 
@@ -151,7 +155,7 @@ class EventStore:
         kind: type[_T],
         /,
         *,
-        stream: str | None = ...,
+        stream: str = ...,
         tags: Iterable[str] = ...,
         after: int = ...,
         before: int | None = ...,
@@ -162,7 +166,7 @@ class EventStore:
     def read(
         self,
         *types: Selector,
-        stream: str | None = ...,
+        stream: str = ...,
         tags: Iterable[str] = ...,
         after: int = ...,
         before: int | None = ...,
@@ -172,7 +176,7 @@ class EventStore:
     def read(
         self,
         *types: Selector,
-        stream: str | None = None,
+        stream: str = ANY_STREAM,
         tags: Iterable[str] = (),
         after: int = -1,
         before: int | None = None,
@@ -186,15 +190,14 @@ class EventStore:
         return self._read(to_query(types, stream, tags), check_number(after, "after", -1), end, most, backwards)
 
     def version(self, stream: str) -> int:
-        """Returns the position of the stream's last event, or `NEW`."""
-        last = self._state.native.read([(check_name(stream, "stream"), (), ())], -1, _NO_LIMIT, 1, True)[0]
-        return last[0].position if last else -1
+        """Returns the position of the stream's last event or of a later erasure that changed the stream, or `NEW`."""
+        return self._state.native.version(check_name(stream, "stream"))
 
     def subscribe(
         self,
         name: str | None,
         *types: Selector,
-        stream: str | None = None,
+        stream: str = ANY_STREAM,
         tags: Iterable[str] = (),
         after: int | None = None,
         checkpoint: Any = None,
@@ -244,7 +247,7 @@ class EventStore:
             check_is_plain(erase, "erase")
         if self._state.log.is_read_only:
             raise Error("a projection needs a writable log: use subscribe with checkpoint=", "READ_ONLY")
-        return Projection(self._state, open_database(database), name, to_query(types, None, ()), Handlers(apply, erase))
+        return Projection(self._state, open_database(database), name, to_query(types), Handlers(apply, erase))
 
     def wait_for(self, name: str, position: int, timeout: Duration | None = None) -> None:
         """Waits until a subscription or projection, in any process, has reached the position. Raises `TimeoutError`."""

@@ -8,8 +8,8 @@ from typing import Any, ParamSpec, TypeVar, overload
 
 from eventlog import _core
 from eventlog._base.errors import Error
-from eventlog._events.aggregates import Aggregates, encode_for, load_in, restarting, store_of
-from eventlog._events.event import NewEvent, Recorded, Selector, encode, is_event, to_query
+from eventlog._events.aggregates import Aggregates, Loaded, encode_for, load_in, restarting, store_of
+from eventlog._events.event import ANY_STREAM, NewEvent, Recorded, Selector, encode, is_event, to_query
 from eventlog._events.store_state import StoreState
 from eventlog._jobs.task import Task, TrackedTask
 from eventlog._jobs.write import Write, take_contents
@@ -21,7 +21,7 @@ _T = TypeVar("_T")
 class Transaction:
     """One attempt of `EventStore.execute`. Only the handler's thread may use it, and only until the handler returns.
 
-    Its reads see the store as of the attempt's start, without the attempt's own events.
+    `read` and `last` return stored events, as of the attempt's start. `load` also applies the attempt's own events.
     """
 
     def __init__(self, store: StoreState, command: _core.Command, metadata: dict[str, str]) -> None:
@@ -30,32 +30,35 @@ class Transaction:
         self._metadata = metadata
         self._thread: int | None = threading.get_native_id()
         self._write: Write | None = None
-        self._has_events = False
+        self._events: dict[str, list[NewEvent]] = {}  # by stream
+        self._loaded: dict[tuple[Aggregates[Any], str], Loaded] = {}
 
     @overload
-    def read(self, kind: type[_T], /, *, stream: str | None = ..., tags: Iterable[str] = ...) -> list[Recorded[_T]]: ...
+    def read(self, kind: type[_T], /, *, stream: str = ..., tags: Iterable[str] = ...) -> list[Recorded[_T]]: ...
     @overload
-    def read(self, *types: Selector, stream: str | None = ..., tags: Iterable[str] = ...) -> list[Recorded[Any]]: ...
-    def read(self, *types: Selector, stream: str | None = None, tags: Iterable[str] = ()) -> list[Recorded[Any]]:
+    def read(self, *types: Selector, stream: str = ..., tags: Iterable[str] = ...) -> list[Recorded[Any]]: ...
+    def read(self, *types: Selector, stream: str = ANY_STREAM, tags: Iterable[str] = ()) -> list[Recorded[Any]]:
         """Returns the matching events, as for `EventStore.read`. The command starts over if another one is appended."""
         return list(map(Recorded, restarting(self._command.read, to_query(types, stream, tags))))
 
-    def last(self, *types: Selector, stream: str | None = None, tags: Iterable[str] = ()) -> Recorded[Any] | None:
+    def last(self, *types: Selector, stream: str = ANY_STREAM, tags: Iterable[str] = ()) -> Recorded[Any] | None:
         """Like `read`, but reads only the last matching event."""
         stored = restarting(self._command.last, to_query(types, stream, tags))
         return None if stored is None else Recorded(stored)
 
     def load(self, aggregates: Aggregates[_T], id: object) -> _T:
-        """Returns the state of an aggregate. The command starts over if its stream changes."""
-        return load_in(self._own(aggregates), self._command, id)
+        """Returns the state of an aggregate, with the events added so far. The command starts over if it changes."""
+        stream = aggregates.stream(id)
+        return self._load(aggregates, stream).state_after(self._events.get(stream, ()))  # type: ignore[no-any-return]
 
     def append(self, *events: object, stream: str | None = None, tags: Iterable[str] = ()) -> None:
         """Adds events to the commit. They have `tags` in addition to their own."""
         self._add(encode(events, stream, tags, None, self._metadata))
 
     def append_to(self, aggregates: Aggregates[Any], id: object, *events: object) -> None:
-        """Adds events of an aggregate to the commit."""
-        self._add(encode_for(self._own(aggregates), id, events, self._metadata))
+        """Adds events of an aggregate to the commit. The command fails if they cannot be applied to its state."""
+        self._load(aggregates, aggregates.stream(id))
+        self._add(encode_for(aggregates, id, events, self._metadata))
 
     def put(self, task: Task[_P, Any] | TrackedTask[_P, Any], /, *args: _P.args, **kwargs: _P.kwargs) -> None:
         """Adds a job, which is stored atomically with the events."""
@@ -76,7 +79,14 @@ class Transaction:
 
     def _add(self, events: list[NewEvent]) -> None:
         self._command.add(events, [], [])
-        self._has_events = True
+        for event in events:
+            self._events.setdefault(event[0], []).append(event)
+
+    def _load(self, aggregates: Aggregates[Any], stream: str) -> Loaded:
+        command = self._command
+        if (loaded := self._loaded.get((aggregates, stream))) is None:
+            loaded = self._loaded[aggregates, stream] = load_in(self._own(aggregates), command, stream)
+        return loaded
 
     def _check_open(self) -> None:
         if self._thread != threading.get_native_id():
@@ -88,7 +98,7 @@ class Transaction:
             raise Error(f"these aggregates belong to another event store than {self._store.name}", "WRONG_LOG")
         return aggregates
 
-    def _run(self, handler: Callable[[Transaction], object]) -> None:
+    def _run(self, handler: Callable[[Transaction], _T]) -> _T:
         try:
             result = handler(self)
         finally:
@@ -96,13 +106,17 @@ class Transaction:
         if hasattr(result, "cr_frame") or hasattr(result, "gi_frame"):
             result.close()  # type: ignore[attr-defined]
             raise TypeError("a handler must be neither a coroutine nor a generator: call tx.append")
-        if not self._has_events and any(map(is_event, [result, *(result if isinstance(result, list | tuple) else ())])):
+        if not self._events and any(map(is_event, [result, *(result if isinstance(result, list | tuple) else ())])):
             raise TypeError("the events that a handler returns are not stored: call tx.append")
+        for (_, stream), loaded in self._loaded.items():
+            if stream in self._events:
+                loaded.state_after(self._events[stream])
         if self._write is not None:
             self._native.add([], *take_contents(self._write))
+        return result
 
 
 def run_handler(
-    store: StoreState, handler: Callable[[Transaction], object], metadata: dict[str, str], command: _core.Command
-) -> None:
-    Transaction(store, command, metadata)._run(handler)  # noqa: SLF001
+    store: StoreState, handler: Callable[[Transaction], _T], metadata: dict[str, str], command: _core.Command
+) -> _T:
+    return Transaction(store, command, metadata)._run(handler)  # noqa: SLF001

@@ -17,7 +17,7 @@ from eventlog.eventsourcing._recorders import AggregateRecorder, ApplicationReco
 __all__ = ["AggregateRecorder", "ApplicationRecorder", "DCBRecorder", "Factory", "ProcessRecorder", "TrackingRecorder"]
 
 
-class Factory(_persistence.InfrastructureFactory[TrackingRecorder], _dcb.FactoryBase[TrackingRecorder]):  # type: ignore[misc]
+class Factory(_persistence.InfrastructureFactory[TrackingRecorder], _dcb.FactoryBase):  # type: ignore[misc]
     """Keeps an application's events in the event store `<application>.events`."""
 
     def __init__(self, env: Any) -> None:

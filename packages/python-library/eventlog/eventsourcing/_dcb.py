@@ -49,7 +49,7 @@ class DCBRecorder(_Recorder):  # type: ignore[misc]
     def append(self, events: Sequence[Any], condition: Any = None) -> int:
         if not events:
             raise persistence.ProgrammingError("an append needs at least one event")
-        encoded = [("", each.type, each.data, each.tags, ANY_VERSION, 1, _metadata_of(each)) for each in events]
+        encoded = [("", each.type, each.data, each.tags, ANY_VERSION, 1, _metadata_of(each), ()) for each in events]
         query = None if condition is None else _to_query(condition.fail_if_events_match)
         after = -1 if condition is None else (condition.after or 0) - 1
         with translating_errors():
@@ -90,7 +90,7 @@ class _Subscription(_SubscriptionBase):  # type: ignore[misc]
 
 def _to_query(query: Any) -> Query:
     items = [] if query is None else query.items
-    return [("", each.tags, each.types) for each in items] if all(each.tags or each.types for each in items) else []
+    return [(None, each.tags, each.types) for each in items] if all(each.tags or each.types for each in items) else []
 
 
 def _metadata_of(event: Any) -> dict[str, str]:

@@ -45,7 +45,7 @@ def last_position(store: StoreState) -> int | None:
 
 
 def was_erased(store: StoreState, stream: str) -> bool:
-    """For a stream without events, whose subscription receives only the notices of all erasures."""
+    """A subscription receives the notices of all erasures, besides the stream's events."""
     checkpoint = -1
     with closing(_core.Subscription(store.native, "", [(stream, (), ())], _PAGE_EVENTS)) as subscription:
         while True:

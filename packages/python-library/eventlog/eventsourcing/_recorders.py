@@ -13,7 +13,7 @@ from eventsourcing import persistence
 
 from eventlog import _core
 from eventlog._api.log import Log, state_of_log
-from eventlog._base.errors import Conflict
+from eventlog._base.errors import Conflict, Error, logger
 from eventlog._events.event import ANY_VERSION, NewEvent, Query
 from eventlog._events.store_state import StoreState
 from eventlog._topics.topic import NEW, native_of
@@ -22,6 +22,7 @@ from eventlog.eventsourcing._events import NO_LIMIT, Follower, last_position, re
 _HAS_METADATA = "metadata" in persistence.StoredEvent.__dataclass_fields__  # from version 10 on, whose IDs are text
 _VERSION, _UUID = "eventsourcing.version", "eventsourcing.uuid"
 _to_uuid = lru_cache(1000)(UUID)
+_SubscriptionBase: Any = vars(persistence).get("ApplicationRecorderSubscription") or vars(persistence)["Subscription"]
 
 
 class AggregateRecorder(persistence.AggregateRecorder):
@@ -30,12 +31,19 @@ class AggregateRecorder(persistence.AggregateRecorder):
     def __init__(self, log: Log, name: str, *, purpose: str = "events", has_uuids: bool = True) -> None:
         self._store = StoreState(state_of_log(log), f"{name}.{purpose}", [], 0)
         self._has_uuids = has_uuids and not _HAS_METADATA
-        self._has_histories = purpose != "snapshots"
-        self._newest = ("", 0, 0)  # the stream, version and position of the event that was last selected
+        # Set if this recorder keeps snapshots.
+        self._history = StoreState(state_of_log(log), f"{name}.events", [], 0) if purpose == "snapshots" else None
+        self._newest = ("", 0, 0)  # the stream that was last selected, the aggregate's version, and the stream's
 
     def insert_events(self, stored_events: Sequence[persistence.StoredEvent], **kwargs: Any) -> Sequence[int] | None:
         with translating_errors():
-            self._insert(stored_events, [])
+            try:
+                self._insert(stored_events, [])
+            except Error as error:
+                if self._history is None or error.reason != "RECORD_TOO_LARGE":
+                    raise
+                # `save` has stored its events by now, and a load can do without the snapshot.
+                logger.warning("cannot save a snapshot of %s: %s", stored_events[0].originator_id, error)
         return None
 
     def select_events(
@@ -52,16 +60,32 @@ class AggregateRecorder(persistence.AggregateRecorder):
         is_exact = (gt is None or after is not None) and (lte is None or last is not None)
         most = limit if is_exact and limit is not None else NO_LIMIT
         start, end = -1 if after is None else after, NO_LIMIT if last is None else last + 1
-        found = read(self._store, [(stream, (), ())], start, end, most, desc)
+        with translating_errors():
+            version = self._store.native.version(stream)  # before the read, so that it predates a concurrent erasure
+            found = read(self._store, [(stream, (), ())], start, end, most, desc)
+            if found and self._erase_outdated_snapshots(found[0]):
+                return []
         events = [persistence.StoredEvent(**self._fields_of(each, originator_id)) for each in found]
         has_newest = last is None and 0 < len(events) < most and not desc
-        self._newest = (stream, events[-1].originator_version, found[-1].position) if has_newest else ("", 0, 0)
+        self._newest = (
+            (stream, events[-1].originator_version, max(version, found[-1].position)) if has_newest else ("", 0, 0)
+        )
         events.sort(key=lambda each: each.originator_version, reverse=desc)
         lowest, highest = -1 if gt is None else gt, NO_LIMIT if lte is None else lte
         return [each for each in events if lowest < each.originator_version <= highest][:limit]
 
+    def _erase_outdated_snapshots(self, snapshot: _core.StoredEvent) -> bool:
+        """A snapshot would bring its erased aggregate back."""
+        if self._history is None or read(self._history, [(None, snapshot.tags, ())], limit=1):
+            return False
+        if not was_erased(self._history, snapshot.stream):
+            return False
+        self._store.native.hide(snapshot.stream, "", 0)
+        self._store.native.finish_erasures()
+        return True
+
     def _position_of(self, stream: str, version: int | None) -> int | None:
-        found = [] if version is None else read(self._store, [("", [f"{stream}@{version}"], ())], limit=1)
+        found = [] if version is None else read(self._store, [(None, [f"{stream}@{version}"], ())], limit=1)
         return found[0].position if found else None
 
     def _fields_of(self, stored: _core.StoredEvent, originator_id: UUID | str | None = None) -> dict[str, Any]:
@@ -78,12 +102,12 @@ class AggregateRecorder(persistence.AggregateRecorder):
 
     def _expected_version(self, stream: str, first_version: int) -> int:
         """An aggregate that was loaded before its erasure must not be saved, because it lacks its first events."""
-        if first_version <= 1 or not self._has_histories:
+        if first_version <= 1 or self._history is not None:
             return ANY_VERSION
         if (newest := self._newest)[:2] == (stream, first_version - 1):
             return newest[2]
-        if last := read(self._store, [(stream, (), ())], limit=1, desc=True):
-            return last[0].position
+        if (version := self._store.native.version(stream)) != NEW:
+            return version
         if was_erased(self._store, stream):
             raise persistence.IntegrityError(f"the aggregate {stream} has been erased")
         return ANY_VERSION
@@ -97,8 +121,8 @@ class AggregateRecorder(persistence.AggregateRecorder):
                 expected[stream] = self._expected_version(stream, each.originator_version)
             metadata = {**each.metadata, _UUID: each.uuid.hex} if _HAS_METADATA else {}
             metadata[_VERSION] = version
-            encoded.append((stream, each.topic, each.state, [f"{stream}@{version}"], expected[stream], 1, metadata))
-        taken: Query = [("", each[3], ()) for each in encoded]
+            encoded.append((stream, each.topic, each.state, [f"{stream}@{version}"], expected[stream], 1, metadata, ()))
+        taken: Query = [(None, each[3], ()) for each in encoded]
         if len({each[3][0] for each in encoded}) < len(encoded):
             raise persistence.IntegrityError("two events have the same originator and version")
         position, _ = self._store.native.append(encoded, "", taken or None, -1, appends, [])
@@ -133,7 +157,7 @@ class ApplicationRecorder(AggregateRecorder, persistence.ApplicationRecorder):
         return persistence.Notification(id=stored.position + 1, **self._fields_of(stored))
 
 
-class _Subscription(persistence.Subscription[ApplicationRecorder]):
+class _Subscription(_SubscriptionBase):  # type: ignore[misc]
     def __init__(self, recorder: ApplicationRecorder, follower: Follower) -> None:
         super().__init__(recorder)
         self._follower = follower
@@ -143,7 +167,7 @@ class _Subscription(persistence.Subscription[ApplicationRecorder]):
         self._follower.is_stopped = True
 
     def __next__(self) -> persistence.Notification:
-        return self._recorder.to_notification(self._follower.next())
+        return self._recorder.to_notification(self._follower.next())  # type: ignore[no-any-return]
 
 
 class TrackingRecorder(persistence.TrackingRecorder):
@@ -189,4 +213,4 @@ class ProcessRecorder(TrackingRecorder, ApplicationRecorder, persistence.Process
 
 
 def _of_topics(topics: Sequence[str]) -> Query:
-    return [("", (), topics)] if topics else []
+    return [(None, (), topics)] if topics else []

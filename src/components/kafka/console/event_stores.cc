@@ -45,10 +45,11 @@ net::HttpResponse WithEventStore(
 }
 
 EventQuery QueryIn(StoreParameters& wanted) {
-  EventFilter filter = {.stream = wanted["stream"]};
+  EventFilter filter;
+  if (!wanted["stream"].empty()) filter.stream = wanted["stream"];
   if (!wanted["tag"].empty()) filter.tags = {wanted["tag"]};
   if (!wanted["type"].empty()) filter.types = {wanted["type"]};
-  if (filter.stream.empty() && filter.tags.empty() && filter.types.empty()) return {};
+  if (!filter.stream.has_value() && filter.tags.empty() && filter.types.empty()) return {};
   return {filter};
 }
 
