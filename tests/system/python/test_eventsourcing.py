@@ -7,7 +7,7 @@ import pytest
 pytest.importorskip("Crypto")
 
 from eventsourcing.dcb import tests as dcb  # noqa: E402
-from eventsourcing.persistence import InfrastructureFactory, IntegrityError, OperationalError, StoredEvent  # noqa: E402
+from eventsourcing.persistence import InfrastructureFactory, IntegrityError, StoredEvent  # noqa: E402
 from eventsourcing.tests import persistence as theirs  # noqa: E402
 
 import eventlog  # noqa: E402
@@ -58,8 +58,9 @@ def test_a_snapshot_that_is_too_large_is_skipped(log: eventlog.Log, caplog: pyte
     for size in (2 << 20, 20 << 20):
         large = StoredEvent(originator_id="a", originator_version=2, topic="T", state=bytes(size))
         snapshots.insert_events([large])
-        with pytest.raises(OperationalError):
+        with pytest.raises(Exception, match="limit") as error:
             events.insert_events([large])
+        assert error.typename == "OperationalError"
     assert (snapshots.select_events("a"), caplog.text.count("cannot save a snapshot of a")) == ([], 2)
 
 

@@ -2,6 +2,8 @@
 
 from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
+from importlib import import_module
+from typing import Any
 
 from eventsourcing import persistence
 
@@ -11,6 +13,10 @@ from eventlog._base.waiting import monotonic, wait
 from eventlog._events.event import Query
 from eventlog._events.store_state import StoreState
 
+# Version 10 has moved it.
+OperationalError: Any = (
+    vars(persistence).get("OperationalError") or import_module("eventsourcing.errors").OperationalError
+)
 NO_LIMIT = 2**63 - 1
 _PAGE_EVENTS = 1000
 _STOP_SECONDS = 0.1  # how long a subscription may take to notice `stop`
@@ -23,7 +29,7 @@ def translating_errors() -> Iterator[None]:
     except Conflict as error:
         raise persistence.IntegrityError(str(error)) from error
     except Error as error:
-        raise persistence.OperationalError(str(error)) from error
+        raise OperationalError(str(error)) from error
 
 
 def read(

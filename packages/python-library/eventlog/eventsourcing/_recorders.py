@@ -21,6 +21,8 @@ from eventlog.eventsourcing._events import NO_LIMIT, Follower, last_position, re
 
 _HAS_METADATA = "metadata" in persistence.StoredEvent.__dataclass_fields__  # from version 10 on, whose IDs are text
 _VERSION, _UUID = "eventsourcing.version", "eventsourcing.uuid"
+# Version 10 returns only the last notification ID.
+_RETURNS_ALL_IDS = "Sequence" in str(persistence.AggregateRecorder.insert_events.__annotations__["return"])
 _to_uuid = lru_cache(1000)(UUID)
 _SubscriptionBase: Any = vars(persistence).get("ApplicationRecorderSubscription") or vars(persistence)["Subscription"]
 
@@ -35,7 +37,7 @@ class AggregateRecorder(persistence.AggregateRecorder):
         self._history = StoreState(state_of_log(log), f"{name}.events", [], 0) if purpose == "snapshots" else None
         self._newest = ("", 0, 0)  # the stream that was last selected, the aggregate's version, and the stream's
 
-    def insert_events(self, stored_events: Sequence[persistence.StoredEvent], **kwargs: Any) -> Sequence[int] | None:
+    def insert_events(self, stored_events: Sequence[persistence.StoredEvent], **kwargs: Any) -> Any:
         with translating_errors():
             try:
                 self._insert(stored_events, [])
@@ -112,7 +114,7 @@ class AggregateRecorder(persistence.AggregateRecorder):
             raise persistence.IntegrityError(f"the aggregate {stream} has been erased")
         return ANY_VERSION
 
-    def _insert(self, events: Sequence[Any], appends: list[tuple[_core.Topic, _core.Draft]]) -> list[int]:
+    def _insert(self, events: Sequence[Any], appends: list[tuple[_core.Topic, _core.Draft]]) -> list[int] | int | None:
         encoded: list[NewEvent] = []
         expected: dict[str, int] = {}
         for each in events:
@@ -126,11 +128,13 @@ class AggregateRecorder(persistence.AggregateRecorder):
         if len({each[3][0] for each in encoded}) < len(encoded):
             raise persistence.IntegrityError("two events have the same originator and version")
         position, _ = self._store.native.append(encoded, "", taken or None, -1, appends, [])
-        return list(range(position + 2 - len(encoded), position + 2))
+        if _RETURNS_ALL_IDS:
+            return list(range(position + 2 - len(encoded), position + 2))
+        return position + 1 if encoded else None
 
 
 class ApplicationRecorder(AggregateRecorder, persistence.ApplicationRecorder):
-    def insert_events(self, stored_events: Sequence[persistence.StoredEvent], **kwargs: Any) -> Sequence[int] | None:
+    def insert_events(self, stored_events: Sequence[persistence.StoredEvent], **kwargs: Any) -> Any:
         with translating_errors():
             return self._insert(stored_events, [])
 
@@ -206,7 +210,7 @@ class ProcessRecorder(TrackingRecorder, ApplicationRecorder, persistence.Process
         TrackingRecorder.__init__(self, log, name)
         ApplicationRecorder.__init__(self, log, name, has_uuids=has_uuids)
 
-    def insert_events(self, stored_events: Sequence[persistence.StoredEvent], **kwargs: Any) -> Sequence[int] | None:
+    def insert_events(self, stored_events: Sequence[persistence.StoredEvent], **kwargs: Any) -> Any:
         tracking = kwargs.get("tracking")
         with translating_errors():
             return self._insert(stored_events, [] if tracking is None else [self._append_for(tracking)])
