@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "eventlog/event_store.h"
+#include "eventlog/internal/deep_copy.h"
 #include "eventlog/internal/state_folder.h"
 #include "eventlog/internal/typed_events.h"
 #include "eventlog/serde.h"
@@ -242,8 +243,15 @@ class Aggregates {
     absl::Status folded = Fold(command, stream, state, &entry.mark);
     auto lease = std::make_shared<Lease>(cache_, stream, std::move(entry));
     if (!folded.ok()) return folded;
-    if constexpr (std::is_trivially_copy_constructible_v<State>) {  // survives a failed command
-      cache_->Put(stream, {lease->entry.mark, std::make_shared<std::optional<State>>(**state)});
+    // A command that fails to commit loses its state, so leave a copy if that is cheap or likely.
+    constexpr bool kIsCheap = std::is_trivially_copy_constructible_v<State>;
+    if constexpr (kIsCheap || serde_internal::HasDeepCopy<State>()) {
+      if (kIsCheap ||
+          event_store_internal::CommandStates::ExpectsConflict(command, &lease->entry)) {
+        event_store_internal::StateCache::Entry copy = lease->entry;
+        copy.state = std::make_shared<std::optional<State>>(**state);
+        cache_->Put(stream, std::move(copy));
+      }
     }
     return lease;
   }

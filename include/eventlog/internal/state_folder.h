@@ -50,6 +50,7 @@ class StateCache {
   struct Entry {
     StreamMark mark = {};
     std::shared_ptr<void> state = {};
+    int contended_loads = 0;  // see CommandStates::ExpectsConflict
   };
 
   static std::shared_ptr<StateCache> Create(std::size_t capacity);
@@ -88,6 +89,8 @@ class CommandStates {
   // `events` are those of the attempt, and must outlive this object.
   explicit CommandStates(const std::vector<NewEvent>* events) : events_(events) {}
   static CommandStates& Of(Command& command);
+  // Counts a load of the entry, and returns whether it or a recent one has followed a conflict.
+  static bool ExpectsConflict(Command& command, StateCache::Entry* entry);
 
   // Declares that the command changes only this stream, even if it decides on no event.
   void SetTarget(std::string_view stream) { target_ = stream; }

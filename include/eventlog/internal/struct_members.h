@@ -121,7 +121,7 @@ constexpr std::size_t CountBindings() {
 
 // Calls `visit` with the members of a plain struct of up to 20 members, and otherwise with none.
 template <typename T, typename Visit>
-bool VisitMembers([[maybe_unused]] const T& value, Visit visit) {
+auto VisitMembers([[maybe_unused]] const T& value, Visit visit) {
   constexpr std::size_t kCount = CountBindings<T>();
 #define EVENTLOG_VISIT_MEMBERS(count, ...) \
   if constexpr (kCount == (count)) {       \

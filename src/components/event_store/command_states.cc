@@ -8,6 +8,16 @@ namespace eventlog::inline v1::event_store_internal {
 
 CommandStates& CommandStates::Of(Command& command) { return command.attempt_->states(); }
 
+bool CommandStates::ExpectsConflict(Command& command, StateCache::Entry* entry) {
+  constexpr int kLoadsAfterConflict = 100;
+  if (!command.attempt_->is_first() && !command.attempt_->is_rehearsal()) {
+    entry->contended_loads = kLoadsAfterConflict;
+  }
+  if (entry->contended_loads == 0) return false;
+  --entry->contended_loads;
+  return true;
+}
+
 CommandStates::Stream& CommandStates::StreamOf(std::string_view name) {
   const auto found = streams_.find(name);
   return found != streams_.end() ? found->second : streams_[std::string(name)];

@@ -278,6 +278,31 @@ TEST_CASE("a load includes the events of its command, and those of a lost attemp
   CHECK(version == 3);
 }
 
+struct Shelf {
+  using Event = Notebook::Event;
+  static inline int applied = 0;
+  Texts notes;
+  void Apply(const Note& note) {
+    notes.push_back(note.text);
+    ++applied;
+  }
+};
+
+TEST_CASE("a command that keeps conflicting replays its stream only once", "[not-leader]") {
+  const OpenStore open;
+  const Aggregates<Shelf> shelves(open.store);
+  Must(open.store.Append(std::vector<NewEvent>(100, {"a", "Note"})));
+  Must(shelves.Get("a"));
+  Shelf::applied = 0;
+  int attempts = 0;
+  Must(shelves.Execute("a", "", [&](const Shelf&) {
+    if (++attempts < 5) open.Add("a", "rival");
+    return std::vector<Shelf::Event>{Note{"own"}};
+  }));
+  CHECK(Shelf::applied < 200);
+  CHECK(Must(shelves.Get("a"))->notes == ReadAll(open.store));
+}
+
 TEST_CASE("a repeated append may have stored its event under an earlier name") {
   const OpenStore open;
   Must(open.store.Append({EncodeEvent("a", Paid{1})}, {"id"}));

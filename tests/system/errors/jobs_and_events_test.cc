@@ -141,7 +141,7 @@ std::vector<ShopCall> Reads() {
 std::vector<ShopCall> Writes() {
   return {
       SHOP_CALL(shop.Add("a", "new")),
-      SHOP_CALL(Done(shop.store.Append({{"c", "Added"}}, {"new", {{{{.tags = {"u"}}}}}}).status())),
+      SHOP_CALL(Done(shop.store.Append({{"c", "Added"}}, {"own", {{{{.tags = {"u"}}}}}}).status())),
       SHOP_CALL(shop.store.Erase({.stream = "a"})),
       SHOP_CALL(shop.store.EraseAll({{.tag = "t"}})),
       SHOP_CALL(FieldOf(shop.store.Hide({{.tag = "t"}}, absl::Hours(1)), &HiddenEvents::events)),

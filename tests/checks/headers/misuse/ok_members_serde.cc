@@ -7,10 +7,12 @@
 #include <variant>
 #include <vector>
 
+#include "eventlog/internal/deep_copy.h"
 #include "eventlog/internal/round_trip.h"
 #include "eventlog/serde.h"
 
 using eventlog::serde_internal::CountBindings;
+using eventlog::serde_internal::HasDeepCopy;
 using eventlog::serde_internal::kListsAllMembers;
 
 struct Tag {};
@@ -47,6 +49,14 @@ static_assert(!kListsAllMembers<&Derived::value, &Derived::cache, &Derived::name
 static_assert(!kListsAllMembers<&Derived::id, &Derived::value, &Derived::cache, &Derived::name>);
 static_assert(CountBindings<Mixed>() == 5 && CountBindings<Derived>() == 0 &&
               CountBindings<WithArray>() == 0);
+
+struct Tree {
+  std::vector<Tree> children;
+};
+static_assert(HasDeepCopy<std::map<std::string, std::variant<Tag, std::vector<Base>>>>());
+static_assert(!HasDeepCopy<std::vector<std::unique_ptr<int>>>() && !HasDeepCopy<Tree>() &&
+              !HasDeepCopy<std::optional<std::shared_ptr<int>>>() && !HasDeepCopy<Mixed>() &&
+              !HasDeepCopy<WithArray>() && !HasDeepCopy<std::pair<int, std::string_view>>());
 
 std::string Encode(const Derived& value) { return eventlog::ToBytes(value); }
 bool Compare(const Mixed& value) { return eventlog::serde_internal::IsReadAsWritten(value, value); }
