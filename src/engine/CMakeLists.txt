@@ -14,6 +14,7 @@ target_sources(eventlog PRIVATE
   topics/open_topics.cc topics/topic_state.cc)
 target_sources(eventlog_cold PRIVATE
   engine.cc engine_shared.cc log_options.cc
+  append/disk_admission.cc append/write_kind.cc
   maintenance/checkpointer.cc maintenance/compactor.cc maintenance/eraser.cc
   maintenance/retention_manager.cc maintenance/retention_rules.cc maintenance/seal_partitions.cc
   maintenance/tombstone_readers.cc

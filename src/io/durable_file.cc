@@ -58,11 +58,12 @@ ReplacedFile::ReplacedFile(FileSystem* file_system, std::string path)
       replaced_(ReplacedPath(path_)) {}
 
 absl::Status ReplacedFile::Replace(std::string_view bytes) {
+  bytes_ = std::ssize(bytes);
   EVENTLOG_RETURN_IF_ERROR(WriteSpare(bytes));
   const bool linked = file_system_->Link(path_, replaced_).ok();
   has_spare_ = false;
   EVENTLOG_RETURN_IF_ERROR(DurableRename(file_system_, spare_, path_));
-  KeepSpare(linked, static_cast<int64_t>(bytes.size()));
+  KeepSpare(linked, bytes_);
   return absl::OkStatus();
 }
 

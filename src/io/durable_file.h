@@ -34,6 +34,8 @@ class ReplacedFile {
   // Like ReplaceFile, but writes the new contents into the spare file. If it fails with
   // ResourceExhausted (kDiskFull), the old file and the spare both remain. Not thread-safe.
   absl::Status Replace(std::string_view bytes);
+  // Returns the size of the contents that Replace was last called with.
+  int64_t bytes() const { return bytes_; }
 
  private:
   absl::StatusOr<std::unique_ptr<File>> OpenSpare();
@@ -45,6 +47,7 @@ class ReplacedFile {
   const std::string spare_;     // path of the spare
   const std::string replaced_;  // temporary name of the previous version
   bool has_spare_ = false;      // this object made the spare; older ones are not reused
+  int64_t bytes_ = 0;
 };
 
 // Removes the spare and temporary files of a ReplacedFile, including those of an interrupted

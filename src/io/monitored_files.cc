@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/error.h"
 #include "eventlog/status_macros.h"
 
 namespace eventlog::inline v1::internal {
@@ -24,22 +25,50 @@ auto Monitor(StorageErrors* errors, const Operation& operation) {
   return result;
 }
 
+// Returns the result of `operation`, which has failed with `result`, after any retries with space
+// from the reserve.
+template <typename Result, typename Operation>
+Result RetryWithReserve(Result result, DiskReserve* reserve, bool is_covered, int64_t bytes,
+                        const Operation& operation) {
+  if (!IsDiskFull(StatusIn(result))) return result;
+  reserve->NoteDiskFull();
+  if (!is_covered) return result;
+  reserve->Supply(bytes, [&] {
+    result = operation();
+    return !IsDiskFull(StatusIn(result));
+  });
+  return result;
+}
+
 class MonitoredFile final : public File {
  public:
-  MonitoredFile(std::unique_ptr<File> inner, StorageErrors* errors)
-      : inner_(std::move(inner)), errors_(errors) {}
+  MonitoredFile(std::unique_ptr<File> inner, StorageErrors* errors, DiskReserve* reserve,
+                bool is_covered)
+      : inner_(std::move(inner)), errors_(errors), reserve_(reserve), is_covered_(is_covered) {}
 
   absl::StatusOr<std::size_t> ReadAt(int64_t offset, absl::Span<char> to) override {
     return Monitor(errors_, [&] { return inner_->ReadAt(offset, to); });
   }
   absl::Status WriteAt(int64_t offset, absl::Span<const std::string_view> pieces) override {
-    return Monitor(errors_, [&] { return inner_->WriteAt(offset, pieces); });
+    const auto write = [&] { return inner_->WriteAt(offset, pieces); };
+    absl::Status written = Monitor(errors_, write);
+    if (written.ok()) return written;
+    int64_t bytes = 0;
+    for (const std::string_view piece : pieces) bytes += std::ssize(piece);
+    written = RetryWithReserve(std::move(written), reserve_, is_covered_, bytes, write);
+    return written;
   }
   absl::Status Allocate(int64_t offset, int64_t bytes) override {
-    return Monitor(errors_, [&] { return inner_->Allocate(offset, bytes); });
+    const auto allocate = [&] { return inner_->Allocate(offset, bytes); };
+    absl::Status allocated =
+        RetryWithReserve(Monitor(errors_, allocate), reserve_, is_covered_, bytes, allocate);
+    if (allocated.ok()) reserve_->NoteAllocated(bytes);
+    return allocated;
   }
   absl::Status Truncate(int64_t bytes) override {
-    return Monitor(errors_, [&] { return inner_->Truncate(bytes); });
+    const auto truncate = [&] { return inner_->Truncate(bytes); };  // may copy a shared block
+    return RetryWithReserve(Monitor(errors_, truncate), reserve_, is_covered_, /*bytes=*/1,
+                            truncate);
   }
   absl::Status SyncData() override {
     return Monitor(errors_, [&] { return inner_->SyncData(); });
@@ -58,28 +87,39 @@ class MonitoredFile final : public File {
  private:
   const std::unique_ptr<File> inner_;
   StorageErrors* const errors_;
+  DiskReserve* const reserve_;
+  const bool is_covered_;  // see DiskReserve::Covers
 };
 
 class MonitoredFiles final : public FileSystem {
+  // Runs an operation that adds `path` to its directory, which may need a block.
+  template <typename Operation>
+  auto AddName(const std::string& path, const Operation& operation) {
+    return RetryWithReserve(Monitor(errors_, operation), reserve_, reserve_->Covers(path),
+                            /*bytes=*/1, operation);
+  }
+
  public:
-  MonitoredFiles(FileSystem* inner, StorageErrors* errors) : inner_(inner), errors_(errors) {}
+  MonitoredFiles(FileSystem* inner, StorageErrors* errors, DiskReserve* reserve)
+      : inner_(inner), errors_(errors), reserve_(reserve) {}
 
   absl::StatusOr<std::unique_ptr<File>> OpenFile(const std::string& path, Open how) override {
     const auto open = [&] { return inner_->OpenFile(path, how); };
-    EVENTLOG_ASSIGN_OR_RETURN(std::unique_ptr<File> file, Monitor(errors_, open));
-    return std::make_unique<MonitoredFile>(std::move(file), errors_);
+    EVENTLOG_ASSIGN_OR_RETURN(std::unique_ptr<File> file, AddName(path, open));
+    return std::make_unique<MonitoredFile>(std::move(file), errors_, reserve_,
+                                           reserve_->Covers(path));
   }
   absl::Status CreateDirectory(const std::string& path) override {
-    return Monitor(errors_, [&] { return inner_->CreateDirectory(path); });
+    return AddName(path, [&] { return inner_->CreateDirectory(path); });
   }
   absl::StatusOr<std::vector<std::string>> List(const std::string& directory) override {
     return Monitor(errors_, [&] { return inner_->List(directory); });
   }
   absl::Status Rename(const std::string& from, const std::string& to) override {
-    return Monitor(errors_, [&] { return inner_->Rename(from, to); });
+    return AddName(from, [&] { return inner_->Rename(from, to); });
   }
   absl::Status Link(const std::string& from, const std::string& to) override {
-    return Monitor(errors_, [&] { return inner_->Link(from, to); });
+    return AddName(to, [&] { return inner_->Link(from, to); });
   }
   absl::Status Remove(const std::string& path) override {
     return Monitor(errors_, [&] { return inner_->Remove(path); });
@@ -91,18 +131,21 @@ class MonitoredFiles final : public FileSystem {
     return Monitor(errors_, [&] { return inner_->LockDirectory(path); });
   }
   std::optional<int64_t> FreeBytes(const std::string& directory) override {
-    return inner_->FreeBytes(directory);
+    // The disk may have free space that a quota keeps the log from using.
+    return reserve_->is_space_scarce() ? 0 : inner_->FreeBytes(directory);
   }
 
  private:
   FileSystem* const inner_;
   StorageErrors* const errors_;
+  DiskReserve* const reserve_;
 };
 
 }  // namespace
 
-std::unique_ptr<FileSystem> MonitorFiles(FileSystem* inner, StorageErrors* errors) {
-  return std::make_unique<MonitoredFiles>(inner, errors);
+std::unique_ptr<FileSystem> MonitorFiles(FileSystem* inner, StorageErrors* errors,
+                                         DiskReserve* reserve) {
+  return std::make_unique<MonitoredFiles>(inner, errors, reserve);
 }
 
 }  // namespace eventlog::inline v1::internal

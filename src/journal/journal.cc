@@ -10,10 +10,10 @@
 namespace eventlog::inline v1::internal {
 
 Journal::Journal(FileSystem* file_system, std::string log_directory, int64_t max_bytes,
-                 Health* health)
+                 Health* health, JournalFiles::OnResize on_resize)
     : max_bytes_(max_bytes),
       health_(health),
-      files_(file_system, std::move(log_directory), max_bytes) {}
+      files_(file_system, std::move(log_directory), max_bytes, std::move(on_resize)) {}
 
 absl::Status Journal::Start(const Uuid& log_id, uint64_t generation) {
   EVENTLOG_RETURN_IF_ERROR(files_.Open(log_id));

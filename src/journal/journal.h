@@ -83,7 +83,8 @@ class Journal {
   using Replicate =
       std::function<absl::Status(std::string_view frames, absl::FunctionRef<void()> write)>;
 
-  Journal(FileSystem* file_system, std::string log_directory, int64_t max_bytes, Health* health);
+  Journal(FileSystem* file_system, std::string log_directory, int64_t max_bytes, Health* health,
+          JournalFiles::OnResize on_resize = nullptr);
 
   // Enables replication. Call it before Start.
   void ReplicateBy(Replicate replicate) { replicate_ = std::move(replicate); }
@@ -97,9 +98,6 @@ class Journal {
   // any other call. If the disk is full, writes nothing and returns the position of the next group.
   absl::StatusOr<Mark> WriteFirstMark();
   void Close() { files_.Close(); }
-  // See JournalFiles::ReleaseReserve. The next Start recreates the reserve file.
-  bool ReleaseReserve() { return files_.ReleaseReserve(); }
-  void SetPartitionCount(int64_t count) { files_.SetPartitionCount(count); }
   bool CloseOtherFile() { return files_.CloseOtherFile(); }
 
   // Registers `members` for group commit, and blocks until `done` returns true. The calling thread

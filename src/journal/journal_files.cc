@@ -34,8 +34,12 @@ absl::Status FillWithZeros(File* file, int64_t bytes) {
 
 }  // namespace
 
-JournalFiles::JournalFiles(FileSystem* file_system, std::string log_directory, int64_t max_bytes)
-    : file_system_(file_system), log_directory_(std::move(log_directory)), max_bytes_(max_bytes) {}
+JournalFiles::JournalFiles(FileSystem* file_system, std::string log_directory, int64_t max_bytes,
+                           OnResize on_resize)
+    : file_system_(file_system),
+      log_directory_(std::move(log_directory)),
+      max_bytes_(max_bytes),
+      on_resize_(std::move(on_resize)) {}
 
 absl::Status JournalFiles::Open(const Uuid& log_id) {
   MutexLock making(&make_mutex_);
@@ -100,7 +104,7 @@ absl::Status JournalFiles::Open(const Uuid& log_id) {
     EVENTLOG_RETURN_IF_ERROR(SyncFiles());
     EVENTLOG_RETURN_IF_ERROR(WriteList(files));
   }
-  KeepReserve();
+  NoteResized();
   return absl::OkStatus();
 }
 
@@ -137,48 +141,21 @@ std::vector<JournalListEntry> JournalFiles::Entries() const {
   return entries;
 }
 
-void JournalFiles::SetPartitionCount(int64_t count) {
-  constexpr int64_t kStep = 16;  // so that few new topics resize the file
-  const int64_t blocks = RoundUp(count, kStep);
-  {
-    MutexLock lock(&mutex_);
-    if (std::exchange(reserved_blocks_, blocks) == blocks || files_.empty()) return;
-  }
-  MutexLock making(&make_mutex_);
-  KeepReserve();
-}
-
-// Resizes the reserve file to the total size of the journal files, plus a block for each partition,
-// because even one record can make a segment grow by a block. If the disk is too full for that, the
-// reserve stays smaller, which is not an error.
-void JournalFiles::KeepReserve() {
-  int64_t bytes = 0;
-  {
-    MutexLock lock(&mutex_);
-    bytes = TotalBytes() + reserved_blocks_ * kJournalBlockBytes;
-  }
-  const std::string path = JournalReservePath(log_directory_);
-  auto reserve = file_system_->OpenFile(path, FileSystem::Open::kExisting);
-  if (absl::IsNotFound(reserve.status())) {
-    reserve = file_system_->OpenFile(path, FileSystem::Open::kCreateNew);
-  }
-  if (!reserve.ok()) return;
-  if ((*reserve)->Size().value_or(0) > bytes) static_cast<void>((*reserve)->Truncate(bytes));
-  static_cast<void>((*reserve)->Allocate(0, bytes));
-}
-
-bool JournalFiles::ReleaseReserve() {
-  return file_system_->Remove(JournalReservePath(log_directory_)).ok();
+void JournalFiles::NoteResized() {
+  if (on_resize_ != nullptr) on_resize_(bytes());
 }
 
 void JournalFiles::Close() {
-  MutexLock lock(&mutex_);
-  files_.clear();
-  current_ = nullptr;
-  next_ = nullptr;
-  UpdateCounters();
-  unsynced_ = false;
-  fresh_block_ = false;
+  {
+    MutexLock lock(&mutex_);
+    files_.clear();
+    current_ = nullptr;
+    next_ = nullptr;
+    UpdateCounters();
+    unsynced_ = false;
+    fresh_block_ = false;
+  }
+  NoteResized();
 }
 
 absl::StatusOr<JournalFiles::JournalFile> JournalFiles::Make(uint64_t number, int64_t bytes) {
@@ -255,7 +232,7 @@ absl::StatusOr<JournalFiles::JournalFile*> JournalFiles::AddFile(int64_t bytes) 
     UpdateCounters();
   }
   if (added == nullptr) return status;
-  KeepReserve();
+  NoteResized();
   return added;
 }
 
@@ -479,8 +456,8 @@ int64_t JournalFiles::limit_bytes() const {
   return std::min(max_bytes_, space_limit_);
 }
 
-// The journal and its reserve, which has the same size, may use an eighth of the space that is
-// available to them. They never grow by more than half of the free space.
+// The journal and the equally large part of the disk reserve that covers it may use an eighth of
+// the space that is available to them. They never grow by more than half of the free space.
 void JournalFiles::UpdateSpaceLimit() {
   const std::optional<int64_t> free = file_system_->FreeBytes(log_directory_);
   MutexLock lock(&mutex_);
@@ -574,10 +551,7 @@ absl::Status JournalFiles::Shrink(int64_t bytes) {
     surplus = TakeSurplus(std::min({bytes, max_bytes_, space_limit_}));
     UpdateCounters();
   }
-  if (surplus.empty()) {
-    KeepReserve();  // recreate the reserve file if ReleaseReserve has deleted it
-    return absl::OkStatus();
-  }
+  if (surplus.empty()) return absl::OkStatus();
   // Remove the files from the list before deleting them, because recovery treats a listed file that
   // is missing as corruption.
   if (absl::Status listed = WriteList(Entries()); !listed.ok()) {
@@ -593,7 +567,7 @@ absl::Status JournalFiles::Shrink(int64_t bytes) {
     // If the removal fails, the next Open deletes the file.
     static_cast<void>(RemoveIfExists(file_system_, path));
   }
-  KeepReserve();
+  NoteResized();
   return absl::OkStatus();
 }
 

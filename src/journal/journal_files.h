@@ -1,7 +1,5 @@
 // Manages the journal files. They are created at full size and reused. Each is zero-filled and
 // fsynced before use, so that the fsync of a group needs to write only data, and no file metadata.
-// An additional reserve file, as large as all journal files together, holds the disk space that
-// recovery needs to copy the journal's records into segments.
 //
 // Invariants:
 // - Only the current file is written.
@@ -15,6 +13,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -43,7 +42,11 @@ inline constexpr int64_t kMaxJournalListBytes = 16 << 20;
 // Only the group commit leader may call these methods, except for those marked "Any thread".
 class JournalFiles {
  public:
-  JournalFiles(FileSystem* file_system, std::string log_directory, int64_t max_bytes);
+  // Receives the size of all files whenever it changes, and 0 from Close.
+  using OnResize = std::function<void(int64_t bytes)>;
+
+  JournalFiles(FileSystem* file_system, std::string log_directory, int64_t max_bytes,
+               OnResize on_resize = nullptr);
 
   // Opens the files in the journal's file list, and treats all of them as free. Creates the first
   // file if there is none, and deletes files that are not in the list. The next group will be
@@ -51,12 +54,7 @@ class JournalFiles {
   // is rebuilt from the existing files.
   absl::Status Open(const Uuid& log_id) EVENTLOG_LOCKS(mutex_);
   // Closes all files.
-  void Close();
-  // Deletes the reserve file, so that the journal's records can be copied into segments on a full
-  // disk. Returns false if there is none. Open recreates it if possible.
-  bool ReleaseReserve();
-  // Any thread: sizes the reserve for a log with this many partitions.
-  void SetPartitionCount(int64_t count) EVENTLOG_LOCKS(mutex_) EVENTLOG_LOCKS(make_mutex_);
+  void Close() EVENTLOG_LOCKS(mutex_);
 
   // Reserves space for a group of `bytes`, in the current file or at the start of another, possibly
   // new, file. Sets `*left` if it switched files and fsynced the previous one. Sets `*sync_failed`
@@ -88,8 +86,7 @@ class JournalFiles {
   // Shrink(bytes) from reaching its goal. Call it before a checkpoint.
   void PrepareShrink(int64_t bytes) EVENTLOG_LOCKS(mutex_);
   // Any thread: deletes free files, largest first, while the total size exceeds `bytes` or
-  // limit_bytes(), and resizes the reserve file to match. Call it after FreeBelow, to release the
-  // space that a burst of writes has used.
+  // limit_bytes(). Call it after FreeBelow, to release the space that a burst of writes has used.
   absl::Status Shrink(int64_t bytes = INT64_MAX) EVENTLOG_LOCKS(mutex_);
   // Any thread: marks the contents of all files for erasure. The next group goes to another file,
   // if there is space for one, so that the next checkpoint frees all stale files.
@@ -155,7 +152,7 @@ class JournalFiles {
   absl::StatusOr<JournalList> ReadList() const;
   absl::Status WriteList(std::vector<JournalListEntry> files);
   std::vector<JournalListEntry> Entries() const EVENTLOG_LOCKS(mutex_);
-  void KeepReserve() EVENTLOG_LOCKS(mutex_);
+  void NoteResized() EVENTLOG_LOCKS(mutex_);
   int64_t NextFileBytes(int64_t at_least) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   JournalFile* FindFree(int64_t bytes, int64_t max_file_bytes)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -167,6 +164,7 @@ class JournalFiles {
   FileSystem* const file_system_;
   const std::string log_directory_;
   const int64_t max_bytes_;
+  const OnResize on_resize_;
   Uuid log_id_;
   // The next three members are accessed only by the group commit leader.
   bool unsynced_ = false;       // the current file has unsynced writes
@@ -187,7 +185,6 @@ class JournalFiles {
   // Set by PrepareShrink: write the next group to a file of at most this size if possible.
   int64_t max_next_bytes_ ABSL_GUARDED_BY(mutex_) = INT64_MAX;
   int64_t space_limit_ ABSL_GUARDED_BY(mutex_) = INT64_MAX;  // the size that the disk can spare
-  int64_t reserved_blocks_ ABSL_GUARDED_BY(mutex_) = 0;      // in the reserve, for the partitions
   // These two are reset when the current file changes.
   bool was_growth_refused_ ABSL_GUARDED_BY(mutex_) = false;
   bool was_reuse_attempted_ ABSL_GUARDED_BY(mutex_) = false;

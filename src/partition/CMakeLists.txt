@@ -5,6 +5,6 @@ target_sources(eventlog PRIVATE
   partition_written.cc receipt.cc record_keys.cc segment_rewriter.cc segment_set.cc superseded.cc
   tail.cc sealing.cc unsynced_files.cc)
 target_sources(eventlog_cold PRIVATE
-  compaction.cc encoded_batch.cc partition_recovery.cc partition_replace.cc partition_retention.cc
-  key_summaries.cc record_removal.cc restore_gap.cc segment_repair.cc)
+  append_pause.cc compaction.cc encoded_batch.cc partition_recovery.cc partition_replace.cc
+  partition_retention.cc key_summaries.cc record_removal.cc restore_gap.cc segment_repair.cc)
 eventlog_optional_sources(key_candidates.cc selector_search.cc)

@@ -31,6 +31,13 @@ void Receipt::Note(const ReceiptPart& part) {
   std::atomic_signal_fence(std::memory_order_seq_cst);
 }
 
+void Receipt::Clear() {
+  MutexLock lock(&mutex_);
+  parts_.clear();
+  page_.count().store(0);
+  std::atomic_signal_fence(std::memory_order_seq_cst);
+}
+
 void Receipt::Revoke(int32_t topic_id, int32_t partition, int64_t keep_end) {
   MutexLock lock(&mutex_);
   for (std::size_t i = 0; i < parts_.size(); ++i) {

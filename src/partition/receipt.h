@@ -91,6 +91,8 @@ class Receipt : public std::enable_shared_from_this<Receipt> {
   // Removes the partition's offsets at and above `keep_end` from the receipt, because those records
   // were rolled back.
   void Revoke(int32_t topic_id, int32_t partition, int64_t keep_end);
+  // Empties the receipt of a request whose records were all rolled back, before it is retried.
+  void Clear();
 
  private:
   const ReceiptPage page_;

@@ -175,7 +175,10 @@ ReplicaId EntryStore::replica_id() const {
   return LoadLe<ReplicaId>(engine_->log_id().bytes.data());
 }
 
-absl::Status EntryStore::EnsureJournalSpace() { return engine_->appender().EnsureJournalSpace(); }
+// An entry may hold commits or a deletion, so it may use the disk reserve.
+absl::Status EntryStore::EnsureJournalSpace() {
+  return engine_->appender().EnsureJournalSpace(0, {WriteKind::kOutcome});
+}
 
 absl::Status EntryStore::Write(const JournalWrite& write, const EntryId& committed) {
   const std::string value = EncodeEntry(write, committed);

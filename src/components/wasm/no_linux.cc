@@ -85,6 +85,7 @@ char* MapPages(std::size_t /*bytes*/) { return nullptr; }
 void UnmapPages(char* /*pages*/, std::size_t /*bytes*/) {}
 int64_t CurrentProcess() { return 1; }
 std::size_t DescriptorLimit() { return 1 << 20; }  // memory files use no descriptors
+int64_t FileSizeLimit() { return INT64_MAX; }
 bool HasFreeDescriptors(int /*count*/) { return true; }
 void ClosePosixDirectory(FileSystem* /*file_system*/) {}
 

@@ -4,16 +4,19 @@
 #include <memory>
 #include <utility>
 
+#include "base/error.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/status_macros.h"
 #include "format/record_views.h"
 #include "partition/append_wait.h"
 #include "partition/atomic_write.h"
+#include "partition/receipt.h"
 
 namespace eventlog::inline v1::internal {
 
-absl::Status Appender::EnsureJournalSpace(int64_t queued_bytes) const {
+absl::Status Appender::EnsureJournalSpace(int64_t queued_bytes, const SpaceNeed& need) const {
   EVENTLOG_RETURN_IF_ERROR(environment_.role->CheckWritable());
+  if (admission_.is_needed()) EVENTLOG_RETURN_IF_ERROR(admission_.Admit(need));
   return environment_.tasks->BeforeAppend(queued_bytes);
 }
 
@@ -29,12 +32,32 @@ absl::StatusOr<int64_t> Appender::Append(const TopicState& topic, int32_t partit
   EVENTLOG_ASSIGN_OR_RETURN(
       const Appended appended,
       expects ? AppendExpected(topic, partition, records, now) : target->Append(records, now));
-  EVENTLOG_RETURN_IF_ERROR(AwaitAppend(journal(), target, appended));
+  if (absl::Status stored = AwaitAppend(journal(), target, appended); !stored.ok()) {
+    return admission_.Explain(stored);
+  }
   if (needs_replicas) {
     const absl::Status replicated = environment_.replicator->CheckReplicated(topic);
     if (!replicated.ok()) return WithActualOffset(replicated, appended.first_offset);
   }
   return appended.first_offset;
+}
+
+// On a full disk, this bypasses the arena, whose chunks need space in a segment.
+absl::StatusOr<int64_t> Appender::AppendProgress(const TopicState& topic, int32_t partition,
+                                                 absl::Span<const ProducerRecord> records,
+                                                 const LogMoment& now) const {
+  const auto& target = topic.partition(partition);
+  if (!environment_.storage->reserve()->is_disk_full()) {
+    EVENTLOG_RETURN_IF_ERROR(EnsureJournalSpace(0, {WriteKind::kProgress}));
+    const absl::StatusOr<Appended> appended = target->Append(records, now);
+    absl::Status stored =
+        appended.ok() ? AwaitAppend(journal(), target, *appended) : appended.status();
+    if (stored.ok()) return appended->first_offset;
+    if (!IsDiskFull(stored)) return stored;
+  }
+  std::vector<WritePart> parts = {{target, records}};
+  EVENTLOG_RETURN_IF_ERROR(WriteParts(&parts, now, /*sync=*/false));
+  return parts.front().first_offset;
 }
 
 absl::StatusOr<int64_t> Appender::AppendEncoded(const TopicState& topic, int32_t partition,
@@ -53,10 +76,20 @@ absl::StatusOr<Appended> Appender::BeginEncoded(const TopicState& topic, int32_t
   EVENTLOG_RETURN_IF_ERROR(topic.CheckNotDeleted());
   EVENTLOG_RETURN_IF_ERROR(environment_.replicator->AwaitReplicas(topic));
   const bool is_queued = topic.is_journaled() && batch.records.size() < Partition::kBulkBytes;
-  EVENTLOG_RETURN_IF_ERROR(EnsureJournalSpace(is_queued ? std::ssize(batch.records) : 0));
+  // Without its markers, a transaction would block consumers for as long as the disk is full.
+  const bool is_marker = (batch.header.attributes & kControlBatch) != 0;
+  const SpaceNeed need = {is_marker ? WriteKind::kOutcome : WriteKind::kRecords};
+  EVENTLOG_RETURN_IF_ERROR(EnsureJournalSpace(is_queued ? std::ssize(batch.records) : 0, need));
   Partition* const target = topic.partition(partition).get();
-  if (environment_.storage->kind() != LogKind::kReplicated)
-    return target->AppendEncoded(batch, now, after);
+  if (environment_.storage->kind() != LogKind::kReplicated) {
+    absl::StatusOr<Appended> appended = target->AppendEncoded(batch, now, after);
+    if (appended.ok() || !IsDiskFull(appended.status())) return appended;
+    EVENTLOG_RETURN_IF_ERROR(admission_.Retry(need, appended.status(), [&] {
+      appended = target->AppendEncoded(batch, now, after);
+      return appended.status();
+    }));
+    return appended;
+  }
   // A follower may lack the client's codec, so a replicated log stores the uncompressed records.
   if (!HasClientFields(batch.header)) {
     return target->Append(ToProducerRecords(batch.records, batch.header.base_timestamp_ms), now);
@@ -98,7 +131,9 @@ absl::Status Appender::AppendToSeveral(const TopicState& topic, absl::Span<Write
   EVENTLOG_RETURN_IF_ERROR(topic.CheckNotDeleted());
   EVENTLOG_RETURN_IF_ERROR(environment_.replicator->AwaitReplicas(topic));
   EVENTLOG_RETURN_IF_ERROR(EnsureJournalSpace());
-  EVENTLOG_RETURN_IF_ERROR(AppendAndAwait(parts, expectations, now));
+  if (absl::Status stored = AppendAndAwait(parts, expectations, now); !stored.ok()) {
+    return admission_.Explain(stored);
+  }
   return environment_.replicator->CheckReplicated(topic);
 }
 
@@ -134,7 +169,19 @@ absl::Status Appender::AppendAndAwait(absl::Span<WritePart> parts, const Expecta
 
 absl::Status Appender::WriteParts(std::vector<WritePart>* parts, const Expectations& expectations,
                                   const LogMoment& now, bool sync) const {
-  EVENTLOG_RETURN_IF_ERROR(EnsureJournalSpace());
+  EVENTLOG_RETURN_IF_ERROR(EnsureSpaceFor(*parts));
+  absl::Status written = WriteOnce(parts, expectations, now, sync);
+  if (written.ok() || !IsDiskFull(written)) return written;
+  return admission_.Retry(SpaceNeedOf(*parts), written, [&] {
+    for (const WritePart& part : *parts) {
+      if (part.receipt != nullptr) part.receipt->Clear();
+    }
+    return WriteOnce(parts, expectations, now, sync);
+  });
+}
+
+absl::Status Appender::WriteOnce(std::vector<WritePart>* parts, const Expectations& expectations,
+                                 const LogMoment& now, bool sync) const {
   // A memory log does not survive a crash, so its writes need not be atomic.
   if (environment_.storage->kind() == LogKind::kMemory || parts->empty()) {
     return AppendAndAwait(absl::MakeSpan(*parts), expectations, now);

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "engine/append/disk_admission.h"
 #include "engine/keys/expectations.h"
 #include "engine/maintenance/background_tasks.h"
 #include "engine/replicas/replicator.h"
@@ -29,6 +30,7 @@ struct AppenderEnvironment {
   const LogStorage* storage = nullptr;
   const Replicator* replicator = nullptr;
   BackgroundTasks* tasks = nullptr;
+  AdmissionEnvironment admission = {};
 };
 
 // Thread-safe. The caller must have validated the records, and must keep the log open, normally
@@ -36,17 +38,25 @@ struct AppenderEnvironment {
 // Methods block and fail like Topic::Append.
 class Appender {
  public:
-  explicit Appender(const AppenderEnvironment& environment) : environment_(environment) {}
+  explicit Appender(const AppenderEnvironment& environment)
+      : environment_(environment), admission_(environment.admission) {}
 
-  // Checks that this process may append, and calls BackgroundTasks::BeforeAppend. The other methods
-  // call it themselves.
-  absl::Status EnsureJournalSpace(int64_t queued_bytes = 0) const;
+  // Checks that this process may append and that the disk has space for such a write, and calls
+  // BackgroundTasks::BeforeAppend. The other methods call it themselves.
+  absl::Status EnsureJournalSpace(int64_t queued_bytes = 0, const SpaceNeed& need = {}) const;
+  absl::Status EnsureSpaceFor(absl::Span<const WritePart> parts) const {
+    return EnsureJournalSpace(0, admission_.is_needed() ? SpaceNeedOf(parts) : kAdmitted);
+  }
 
   // Appends records to one partition, waits until they are acknowledged, and returns the first
   // offset.
   absl::StatusOr<int64_t> Append(const TopicState& topic, int32_t partition,
                                  absl::Span<const ProducerRecord> records,
                                  const LogMoment& now) const;
+  // Like Append, for a checkpointed topic. Works on a full disk.
+  absl::StatusOr<int64_t> AppendProgress(const TopicState& topic, int32_t partition,
+                                         absl::Span<const ProducerRecord> records,
+                                         const LogMoment& now) const;
   // Like Append, for a batch that a Kafka client has already encoded.
   absl::StatusOr<int64_t> AppendEncoded(const TopicState& topic, int32_t partition,
                                         const EncodedBatch& batch, const LogMoment& now) const;
@@ -73,7 +83,12 @@ class Appender {
   }
 
  private:
+  // For a write that need not be classified, because the disk had space a moment ago.
+  static constexpr SpaceNeed kAdmitted = {WriteKind::kProgress};
+
   Journal* journal() const { return environment_.storage->journal(); }
+  absl::Status WriteOnce(std::vector<WritePart>* parts, const Expectations& expectations,
+                         const LogMoment& now, bool sync) const;
   absl::StatusOr<Appended> AppendExpected(const TopicState& topic, int32_t partition,
                                           absl::Span<const ProducerRecord> records,
                                           const LogMoment& now, Receipt* receipt = nullptr) const;
@@ -81,6 +96,7 @@ class Appender {
                               const LogMoment& now) const;
 
   const AppenderEnvironment environment_;
+  const DiskAdmission admission_;
 };
 
 // Returns the write that stores `parts` in one journal group, if `conditions` hold.

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "engine/topics/topic_state.h"
 #include "partition/atomic_write.h"
+#include "partition/receipt.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -112,7 +113,7 @@ std::vector<absl::Status> BatchWrite::RunTogether(absl::Span<BatchWrite* const> 
   for (std::size_t i = 0; i < writes.size(); ++i) {
     const BatchWrite& write = *writes[i];
     if (writes.size() == 1 || write.parts_.empty() ||
-        !write.environment_.appender->EnsureJournalSpace().ok())
+        !write.environment_.appender->EnsureSpaceFor(write.parts_).ok())
       continue;
     auto conditions = write.expectations_.Conditions();
     if (!conditions.ok()) continue;
@@ -129,7 +130,11 @@ std::vector<absl::Status> BatchWrite::RunTogether(absl::Span<BatchWrite* const> 
     if (begun[i] != nullptr) result = begun[i]->Run(write->environment_.storage->journal());
     // Aborted means that another write, possibly in this same group commit, has changed something
     // that this write's preconditions depend on. Run it again by itself, which rechecks them.
-    const bool runs_alone = begun[i] == nullptr || absl::IsAborted(result);
+    // After a full disk, it may be entitled to the reserve.
+    const bool runs_alone = begun[i] == nullptr || absl::IsAborted(result) || IsDiskFull(result);
+    if (IsDiskFull(result) && write->parts_.front().receipt != nullptr) {
+      write->parts_.front().receipt->Clear();
+    }
     if (!runs_alone) write->parts_ = begun[i]->parts();
     results.push_back(runs_alone ? write->Run() : result);
   }

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "base/error.h"
+#include "base/no_cancellation.h"
 #include "catalog/checkpoint_file.h"
 #include "engine/maintenance/seal_partitions.h"
 #include "engine/storage/recovery.h"
@@ -61,6 +62,24 @@ absl::Status Checkpointer::FreeJournal() {
   return absl::OkStatus();
 }
 
+// A closed batch of a checkpointed topic is a reason too, because every write would try to seal it.
+bool Checkpointer::IsDueOnFullDisk() const {
+  constexpr int64_t kLeastBytes = 32 << 10;
+  const int64_t bytes = journal()->files().written_bytes() - attempted_at_bytes_.load();
+  if (bytes < kLeastBytes) return false;
+  if (4 * bytes >= environment_.storage->reserve()->held_bytes()) return true;
+  const std::vector<LogStart> internal = InternalLogStarts(nullptr);
+  return std::any_of(internal.begin(), internal.end(),
+                     [](const LogStart& each) { return each.partition->has_closed_batches(); });
+}
+
+void Checkpointer::FreeJournalOnFullDisk() {
+  if (!IsDueOnFullDisk()) return;
+  FairMutexLock lock(&mutex_);
+  // After an error, the journal may still have room for the write.
+  if (IsDueOnFullDisk()) MakeLocked(Purpose::kOrdinary, {}).IgnoreError();
+}
+
 absl::Status Checkpointer::FreeJournalAtTarget() {
   FairMutexLock lock(&mutex_);
   const JournalFiles& files = journal()->files();
@@ -91,6 +110,62 @@ absl::StatusOr<Journal::Mark> Checkpointer::MarkAndSeal(
   return mark;
 }
 
+absl::Status Checkpointer::MakeLocked(Purpose purpose, absl::Span<const LogStart> log_starts) {
+  attempted_at_bytes_.store(journal()->files().written_bytes());
+  const bool is_disk_full = environment_.storage->reserve()->is_disk_full();
+  absl::Status made = is_disk_full ? absl::OkStatus() : RunSteps(purpose, log_starts, {});
+  if (is_disk_full || IsDiskFull(made)) made = MakeOnFullDisk(purpose, log_starts);
+  if (made.ok()) ResizeReserve();
+  return made;
+}
+
+// Seals only the records of ordinary topics, which no longer grow. Consumers can therefore continue
+// indefinitely, even if another program takes every block that the log frees. A replica pauses
+// nothing, because it must not reject a change that the others have stored.
+absl::Status Checkpointer::MakeOnFullDisk(Purpose purpose, absl::Span<const LogStart> log_starts) {
+  Pauses pauses;
+  if (environment_.storage->kind() == LogKind::kDisk) {
+    for (const LogStart& internal : InternalLogStarts(nullptr)) {
+      EVENTLOG_RETURN_IF_ERROR(pauses.emplace_back(internal.partition).AwaitEarlierAppends());
+    }
+  }
+  return environment_.storage->WithReserve([&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return RunSteps(purpose, log_starts, pauses);
+  });
+}
+
+// A thread applies its records to the state after it has written them, so wait briefly for that. If
+// it takes longer, the partition is sealed like any other.
+Checkpoint Checkpointer::Snapshot(const Pauses& pauses, std::vector<LogStart>* emptied) const {
+  constexpr absl::Duration kLongestWait = absl::Milliseconds(64);
+  for (absl::Duration wait = absl::Microseconds(250);; wait *= 2) {
+    Checkpoint checkpoint;
+    emptied->clear();
+    for (CheckpointedTopic* each : environment_.checkpointed) {
+      each->Snapshot(&checkpoint);
+      if (pauses.empty()) continue;
+      for (LogStart& covered : each->Covered(&checkpoint)) {
+        const bool is_paused = std::any_of(pauses.begin(), pauses.end(), [&](const auto& pause) {
+          return pause.partition() == covered.partition;
+        });
+        if (is_paused && covered.offset == covered.partition->high_watermark()) {
+          emptied->push_back(std::move(covered));
+        }
+      }
+    }
+    if (emptied->size() == pauses.size() || wait > kLongestWait) return checkpoint;
+    UncancellableSleep(wait);
+  }
+}
+
+void Checkpointer::ResizeReserve() const {
+  if (environment_.options->memory) return;
+  int64_t stored_bytes = 0;
+  for (const auto& partition : environment_.topics->Partitions())
+    stored_bytes += partition->bytes();
+  environment_.storage->reserve()->Resize(file_->bytes(), stored_bytes);
+}
+
 // The order of the steps matters (R11):
 // 1. Snapshot the committed offsets and the state of share groups.
 // 2. Fsync the journal, and mark the position at which recovery will start.
@@ -98,7 +173,8 @@ absl::StatusOr<Journal::Mark> Checkpointer::MarkAndSeal(
 // 4. Fsync the segments and directories.
 // 5. Replace the checkpoint file.
 // 6. Free the journal files before the marked position.
-absl::Status Checkpointer::MakeLocked(Purpose purpose, absl::Span<const LogStart> log_starts) {
+absl::Status Checkpointer::RunSteps(Purpose purpose, absl::Span<const LogStart> log_starts,
+                                    const Pauses& pauses) {
   EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
   WriteThrottle::Checkpointing checkpointing(&throttle_);
   const absl::Duration begun = Now();
@@ -106,10 +182,12 @@ absl::Status Checkpointer::MakeLocked(Purpose purpose, absl::Span<const LogStart
       purpose == Purpose::kFreeJournal ? journal()->max_carried_bytes() : 0;
   const int64_t journal_bytes = JournalBytesAfter(purpose);
   journal()->PrepareShrink(journal_bytes);
-  Checkpoint checkpoint;
-  for (CheckpointedTopic* each : environment_.checkpointed) each->Snapshot(&checkpoint);
+  std::vector<LogStart> emptied;
+  Checkpoint checkpoint = Snapshot(pauses, &emptied);
   const std::vector<std::shared_ptr<Partition>> partitions = environment_.topics->Partitions();
-  EVENTLOG_ASSIGN_OR_RETURN(const Journal::Mark mark, MarkAndSeal(partitions, max_carried_bytes));
+  std::vector<std::shared_ptr<Partition>> to_seal = partitions;
+  for (const LogStart& start : emptied) std::erase(to_seal, start.partition);
+  EVENTLOG_ASSIGN_OR_RETURN(const Journal::Mark mark, MarkAndSeal(to_seal, max_carried_bytes));
 
   checkpoint.log_id = environment_.storage->catalog()->log_id();
   checkpoint.generation = generation_;
@@ -120,7 +198,8 @@ absl::Status Checkpointer::MakeLocked(Purpose purpose, absl::Span<const LogStart
   StartFrom(mark, &checkpoint);
   std::map<const Partition*, int64_t> log_start_of;
   for (const LogStart& start : log_starts) log_start_of[start.partition.get()] = start.offset;
-  const std::vector<LogStart> internal_starts = InternalLogStarts(&checkpoint);
+  std::vector<LogStart> internal_starts = InternalLogStarts(&checkpoint);
+  internal_starts.insert(internal_starts.end(), emptied.begin(), emptied.end());
   for (const LogStart& start : internal_starts) log_start_of[start.partition.get()] = start.offset;
   checkpoint.partitions.resize(partitions.size());
   const auto sync = [&](std::size_t i) {
@@ -146,8 +225,9 @@ absl::Status Checkpointer::MakeLocked(Purpose purpose, absl::Span<const LogStart
   // up. The ongoing writes will reuse them.
   if (purpose != Purpose::kFreeJournal) journal()->Shrink(journal_bytes);
   for (const LogStart& start : log_starts) start.partition->SetLogStart(start.offset);
+  for (const LogStart& start : internal_starts) start.partition->SetLogStart(start.offset);
+  for (const AppendPause& pause : pauses) pause.DropDeletedBatches();
   for (const LogStart& start : internal_starts) {
-    start.partition->SetLogStart(start.offset);
     // If a segment cannot be removed now, the next checkpoint or recovery removes it.
     static_cast<void>(start.partition->RemoveBelowLogStart());
   }
@@ -157,7 +237,9 @@ absl::Status Checkpointer::MakeLocked(Purpose purpose, absl::Span<const LogStart
 std::vector<LogStart> Checkpointer::InternalLogStarts(const Checkpoint* checkpoint) const {
   std::vector<LogStart> all;
   for (const CheckpointedTopic* each : environment_.checkpointed) {
-    for (LogStart& start : each->Covered(checkpoint)) all.push_back(std::move(start));
+    for (LogStart& covered : each->Covered(checkpoint)) {
+      all.push_back(CoveredUpTo(std::move(covered.partition), covered.offset));
+    }
   }
   return all;
 }
@@ -189,10 +271,12 @@ absl::Status Checkpointer::DeleteBelow(absl::Span<const LogStart> log_starts) {
       start.partition->SetLogStart(start.offset);
     }
   } else {
-    EVENTLOG_RETURN_IF_ERROR(
-        environment_.storage->WithReserve([&] { return CheckpointLogStarts(log_starts); }));
+    EVENTLOG_RETURN_IF_ERROR(CheckpointLogStarts(log_starts));
   }
   for (const LogStart& start : log_starts) start.partition->RemoveBelowLogStart().IgnoreError();
+  environment_.storage->reserve()
+      ->Refill()
+      .IgnoreError();  // before another program takes the space
   return absl::OkStatus();
 }
 
@@ -201,7 +285,8 @@ absl::Status Checkpointer::CheckpointLogStarts(absl::Span<const LogStart> log_st
   if (!IsDiskFull(advanced)) return advanced;
   // The disk is too full for a new checkpoint. Delete the segments that can be deleted without one,
   // which may free enough space, and retry.
-  EVENTLOG_RETURN_IF_ERROR(AdvanceBelowCheckpoint(log_starts));
+  EVENTLOG_RETURN_IF_ERROR(
+      environment_.storage->WithReserve([&] { return AdvanceBelowCheckpoint(log_starts); }));
   return MakeWith(log_starts);
 }
 

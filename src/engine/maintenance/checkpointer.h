@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -20,6 +21,7 @@
 #include "engine/topics/open_topics.h"
 #include "io/durable_file.h"
 #include "journal/journal_target.h"
+#include "partition/append_pause.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -37,8 +39,9 @@ struct CheckpointerEnvironment {
   std::function<bool()> needs_erasure = {};  // see Eraser::is_needed
 };
 
-// Thread-safe. Methods block on disk I/O. They fail with ResourceExhausted (kDiskFull), which
-// leaves the old checkpoint in place, or with FailedPrecondition (kPoisoned).
+// Thread-safe. Methods block on disk I/O. They fail with FailedPrecondition (kPoisoned), or with
+// ResourceExhausted (kDiskFull) if even the disk reserve is too small, which leaves the old
+// checkpoint in place.
 class Checkpointer {
  public:
   // No other thread makes a checkpoint while a Guard exists.
@@ -67,6 +70,9 @@ class Checkpointer {
   // Partitions with few new records are not sealed; their records are written to the journal again
   // (see partition/carry_over.h). Fails for lack of space only if the journal is full.
   absl::Status FreeJournal() EVENTLOG_LOCKS(mutex_);
+  // Makes a checkpoint if the journal may soon have more records than a recovery could seal with
+  // the disk reserve. Call it before each write to a full disk.
+  void FreeJournalOnFullDisk() EVENTLOG_LOCKS(mutex_);
   WriteThrottle* throttle() { return &throttle_; }
   bool IsJournalAtTarget() const { return target_.IsReached(journal()->files().live_bytes()); }
   // If the journal is at its target size, raises the target or makes such a checkpoint.
@@ -91,8 +97,11 @@ class Checkpointer {
   ReplacedFile* file() const { return file_.get(); }
   // Continues from a checkpoint that a recovery has written.
   void Adopt(const Checkpoint& checkpoint) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Adapts the disk reserve to the last checkpoint and to the stored records.
+  void ResizeReserve() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
  private:
+  using Pauses = std::list<AppendPause>;
   enum class Purpose { kOrdinary, kFreeJournal, kClose };
 
   absl::Duration Now() const { return environment_.options->clock->Monotonic(); }
@@ -100,6 +109,15 @@ class Checkpointer {
   absl::Status MakeWith(absl::Span<const LogStart> log_starts) EVENTLOG_LOCKS(mutex_);
   absl::Status MakeLocked(Purpose purpose, absl::Span<const LogStart> log_starts)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Status MakeOnFullDisk(Purpose purpose, absl::Span<const LogStart> log_starts)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Deletes the records of the paused partitions instead of sealing them.
+  absl::Status RunSteps(Purpose purpose, absl::Span<const LogStart> log_starts,
+                        const Pauses& pauses) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Returns a checkpoint with only the state of the checkpointed topics. Sets `*emptied` to the
+  // paused partitions whose records are all in that state.
+  Checkpoint Snapshot(const Pauses& pauses, std::vector<LogStart>* emptied) const;
+  bool IsDueOnFullDisk() const;
   // Returns the size to which the journal shrinks after the checkpoint.
   int64_t JournalBytesAfter(Purpose purpose) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::StatusOr<Journal::Mark> MarkAndSeal(
@@ -120,6 +138,7 @@ class Checkpointer {
   JournalTarget target_;                // changed under mutex_
   std::unique_ptr<ReplacedFile> file_;  // used under mutex_, or by the thread that opens the log
   std::atomic<uint64_t> generation_{0};
+  std::atomic<int64_t> attempted_at_bytes_{0};  // JournalFiles::written_bytes at the last attempt
   int32_t leader_epoch_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 

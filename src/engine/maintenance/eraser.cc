@@ -93,7 +93,9 @@ absl::Status Eraser::EraseLocked() {
   const Intent intent(this);
   is_pending_.store(false);
   Offsets erased_below;
-  if (const absl::Status erased = RunSteps(&erased_below); !erased.ok()) {
+  const absl::Status erased =
+      environment_.storage->WithReserve([&] { return RunSteps(&erased_below); });
+  if (!erased.ok()) {
     Schedule();
     return Annotate(erased,
                     "cannot erase removed records from the journal and the arena; the log will "

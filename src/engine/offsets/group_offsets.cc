@@ -330,7 +330,7 @@ std::vector<LogStart> GroupOffsets::Covered(const Checkpoint* checkpoint) const 
   auto partition = FindPartition();
   if (partition == nullptr) return {};
   const int64_t upto = checkpoint == nullptr ? offsets_.upto() : checkpoint->offsets_upto;
-  return {CoveredUpTo(std::move(partition), upto)};
+  return {{std::move(partition), upto}};
 }
 
 bool GroupOffsets::expires() const {

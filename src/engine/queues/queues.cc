@@ -51,8 +51,8 @@ absl::StatusOr<int64_t> Queues::Append(absl::Span<const ProducerRecord> records)
   LogMoment now;
   const int64_t offset = PartitionOf(*topic, ShareLog::kDeliveries)->TryAppend(records, &now);
   if (offset >= 0) return offset;
-  return environment_.appender->Append(*topic, static_cast<int32_t>(ShareLog::kDeliveries), records,
-                                       now);
+  return environment_.appender->AppendProgress(*topic, static_cast<int32_t>(ShareLog::kDeliveries),
+                                               records, now);
 }
 
 absl::Status Queues::CountDeliveries(const ShareQueue& queue,
@@ -211,7 +211,7 @@ std::vector<LogStart> Queues::Covered(const Checkpoint* checkpoint) const {
     const int64_t upto = checkpoint == nullptr
                              ? shares_.upto(log)
                              : checkpoint->shares_upto[static_cast<std::size_t>(log)];
-    covered.push_back(CoveredUpTo(PartitionOf(**topic, log), upto));
+    covered.push_back({PartitionOf(**topic, log), upto});
   }
   return covered;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -127,12 +128,13 @@ absl::Status LogLoader::Recover(RecoveryMode mode) {
                                environment_.storage->kind(),
                                environment_.options->random,
                                environment_.role};
-  // In a repair mode, delete the journal's reserve file before starting. If the repair ran out of
-  // disk space and had to be restarted, the second run would not report what the first run had
-  // repaired.
-  if (mode != RecoveryMode::kRefuse) static_cast<void>(journal()->ReleaseReserve());
+  // In a repair mode, release the whole reserve before starting. If the repair ran out of disk
+  // space and had to be restarted, the second run would not report what the first run had repaired.
+  if (mode != RecoveryMode::kRefuse) environment_.storage->reserve()->ReleaseAll();
   auto recovery = RecoverLog(input);
-  if (IsDiskFull(recovery.status()) && journal()->ReleaseReserve()) {
+  std::optional<DiskReserve::Use> use;
+  if (IsDiskFull(recovery.status()) && mode == RecoveryMode::kRefuse) {
+    use.emplace(environment_.storage->reserve());
     environment_.storage->files()->ForgetAll();
     recovery = RecoverLog(input);  // from the start, as after a crash
   }
@@ -156,8 +158,12 @@ absl::Status LogLoader::InstallRecovered(RecoveredLog* recovered, absl::Duration
   if (is_ahead && !environment_.options->memory) {
     for (CheckpointedTopic* each : environment_.checkpointed)
       each->Snapshot(&recovered->checkpoint);
-    EVENTLOG_RETURN_IF_ERROR(
-        WriteCheckpoint(environment_.checkpointer->file(), recovered->checkpoint));
+    EVENTLOG_RETURN_IF_ERROR(environment_.storage->WithReserve(
+        [&] { return WriteCheckpoint(environment_.checkpointer->file(), recovered->checkpoint); }));
+  }
+  {
+    const Checkpointer::Guard no_checkpoint(environment_.checkpointer);
+    environment_.checkpointer->ResizeReserve();
   }
   environment_.eraser->Resume(recovered->checkpoint);
   ReportRecovery(recovered->report, recovered->checkpoint.generation, took);

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/process.h"
 #include "format/change.h"
+#include "format/file_names.h"
 #include "io/monitored_files.h"
 #include "io/posix_file_system.h"
 
@@ -28,7 +29,12 @@ void LogStorage::Open(std::unique_ptr<FileSystem> own_file_system) {
   const LogOptions& options = *environment_.options;
   own_file_system_ = std::move(own_file_system);
   file_system_ = own_file_system_ != nullptr ? own_file_system_.get() : options.file_system;
-  monitored_files_ = MonitorFiles(file_system_, &errors_);
+  reserve_ = std::make_unique<DiskReserve>(
+      file_system_,
+      DiskReserve::Paths{JournalReservePath(options.directory),
+                         SegmentsDirectory(options.directory), ArenaDirectory(options.directory)},
+      &errors_);
+  monitored_files_ = MonitorFiles(file_system_, &errors_, reserve_.get());
   FileSystem* const monitored = monitored_files_.get();
   const auto max_open_files = static_cast<std::size_t>(options.tuning.max_open_files);
   // Use at most half of the process's file descriptor limit for cached files. The rest is left for
@@ -41,7 +47,8 @@ void LogStorage::Open(std::unique_ptr<FileSystem> own_file_system) {
   key_indexes_ = std::make_unique<KeyIndexCache>(kKeyIndexCacheBytes);
   key_records_ = std::make_unique<KeyRecordCache>(options.tuning.cache_bytes / kKeyRecordsPart);
   journal_ = std::make_unique<Journal>(monitored, options.directory, options.tuning.journal_bytes,
-                                       environment_.health);
+                                       environment_.health,
+                                       [this](int64_t bytes) { reserve_->SetJournalBytes(bytes); });
   if (environment_.replicas != nullptr) {
     journal_->ReplicateBy([this](std::string_view frames, absl::FunctionRef<void()> write) {
       return environment_.replicas->Commit(EncodeRecordsChange(frames), [&] {
@@ -91,8 +98,9 @@ PartitionEnvironment LogStorage::MakePartitionEnvironment() {
 
 absl::Status LogStorage::WithReserve(absl::FunctionRef<absl::Status()> work) const {
   absl::Status done = work();
-  if (IsDiskFull(done) && journal_->ReleaseReserve()) done = work();
-  return done;
+  if (!IsDiskFull(done)) return done;
+  const DiskReserve::Use use(reserve_.get());
+  return work();
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -1,5 +1,5 @@
 // Owns what the partitions of a log share: the file system, the directory lock, the caches, the
-// journal, the arena and the catalog.
+// disk reserve, the journal, the arena and the catalog.
 #pragma once
 
 #include <functional>
@@ -15,6 +15,7 @@
 #include "engine/notifier.h"
 #include "engine/replicas/replicas.h"
 #include "eventlog/options.h"
+#include "io/disk_reserve.h"
 #include "io/file_cache.h"
 #include "journal/arena.h"
 #include "journal/journal.h"
@@ -67,9 +68,10 @@ class LogStorage {
     return environment_.options->memory ? LogKind::kMemory : LogKind::kDisk;
   }
   FileSystem* file_system() const { return file_system_; }
-  // Wraps file_system(), and counts its I/O errors in errors().
+  // Wraps file_system(), counts its I/O errors in errors(), and connects it to reserve().
   FileSystem* monitored_files() const { return monitored_files_.get(); }
   const StorageErrors& errors() const { return errors_; }
+  DiskReserve* reserve() const { return reserve_.get(); }
   FileCache* files() const { return files_.get(); }
   Journal* journal() const { return journal_.get(); }
   Arena* arena() const { return arena_.get(); }
@@ -77,8 +79,8 @@ class LogStorage {
   ChangeTable* changes() const { return changes_.get(); }  // may be null
   PartitionEnvironment MakePartitionEnvironment();
 
-  // Runs `work`. If it fails because the disk is full, deletes the journal's reserve file to free
-  // space and runs `work` again. The next checkpoint recreates the reserve file.
+  // Runs `work`. If it fails because the disk is full, runs it again with access to the
+  // disk reserve.
   absl::Status WithReserve(absl::FunctionRef<absl::Status()> work) const;
 
  private:
@@ -86,6 +88,7 @@ class LogStorage {
   std::unique_ptr<FileSystem> own_file_system_;  // in-memory files, or the locked directory's files
   FileSystem* file_system_ = nullptr;
   StorageErrors errors_;
+  std::unique_ptr<DiskReserve> reserve_;
   std::unique_ptr<FileSystem> monitored_files_;
   std::unique_ptr<File> lock_;
   std::unique_ptr<FileCache> files_;

@@ -37,8 +37,8 @@ class CheckpointedTopic {
   // Copies the state into the checkpoint. Call it before the checkpoint's first fsync, so that the
   // fsyncs cover every record in the snapshot.
   virtual void Snapshot(Checkpoint* checkpoint) = 0;
-  // Returns the log start offsets to which the topic's partitions may advance once this checkpoint
-  // is durable. `checkpoint` is null in a memory log.
+  // Returns the topic's partitions, each with the offset below which its records are no longer
+  // needed once this checkpoint is durable. If `checkpoint` is null, uses the state in memory.
   virtual std::vector<LogStart> Covered(const Checkpoint* checkpoint) const = 0;
 };
 

@@ -87,14 +87,14 @@ absl::Status TopicManager::Publish(const std::shared_ptr<TopicState>& topic,
     }
     // Some groups subscribed to the topic after the catalog was changed. Commit their initial
     // offsets too, and try again.
-    begun = environment_.storage->WithReserve([&] { return CommitInitialOffsets(late); });
+    begun = CommitInitialOffsets(late);
   }
   ResizeReserve();
   return begun;
 }
 
 void TopicManager::ResizeReserve() const {
-  environment_.storage->journal()->SetPartitionCount(environment_.topics->partition_count());
+  environment_.storage->reserve()->SetPartitionCount(environment_.topics->partition_count());
 }
 
 // Commits offset 0 for partitions that are about to be added. A group that is offline at that time
@@ -183,7 +183,10 @@ absl::Status TopicManager::PutTopic(const CatalogTopic& stored, const TopicConfi
   const auto named = environment_.topics->Find(stored.name);
   if (named.ok() && *named != *topic) return TopicExists(stored.name);
   const UnpublishedTopics::Scope unpublished(&unpublished_, {stored.name});
-  const absl::Status put = catalog()->Put({stored});
+  // Consumers create topics for their progress and their dead letters, and a new retention limit
+  // frees space, so both must work on a full disk.
+  const absl::Status put =
+      environment_.storage->WithReserve([&] { return catalog()->Put({stored}); });
   if (put.ok()) return PublishTopic(stored, config, topic);
   if (*topic != nullptr) (*topic)->SetConfig((*topic)->config());  // undo MakeDurableFor
   return CatalogFailed(put);
@@ -285,8 +288,7 @@ absl::Status TopicManager::DeleteTopic(std::string_view name, int32_t id) {
   // their positions in the old topic. That is better than applying the old offsets to a new topic
   // with the same name.
   const std::vector<OffsetCommits> committed = environment_.groups->In(name);
-  EVENTLOG_RETURN_IF_ERROR(
-      environment_.storage->WithReserve([&] { return environment_.groups->Delete(committed); }));
+  EVENTLOG_RETURN_IF_ERROR(environment_.groups->Delete(committed));
   const Eraser::Intent intent(environment_.eraser);
   absl::Status files;
   absl::Status removed = environment_.replicator->Replicate(
@@ -306,8 +308,7 @@ absl::Status TopicManager::DeleteTopic(std::string_view name, int32_t id) {
           ->Committed(OffsetCommitKey{of_group.group, each.topic, each.partition})
           .has_value();
     });
-    removed.Update(
-        environment_.storage->WithReserve([&] { return environment_.groups->Commit(of_group); }));
+    removed.Update(environment_.groups->Commit(of_group));
   }
   return removed;
 }

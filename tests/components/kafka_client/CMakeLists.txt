@@ -10,7 +10,8 @@ add_compile_definitions(
 include_directories(${PROJECT_BINARY_DIR}/tests)
 
 eventlog_test(kafka_client command_test.cc hand_over_test.cc mirror_test.cc positions_test.cc
-  call_errors_test.cc errors_test.cc event_store_test.cc)
+  buffer_test.cc call_errors_test.cc errors_test.cc event_store_test.cc
+  ../../system/limits/small_disk.cc)
 target_link_libraries(kafka_client_tests PRIVATE
   eventlog_event_store eventlog_kafka_client eventlog::kafka RdKafka::rdkafka)
 add_dependencies(kafka_client_tests eventlog_tool)

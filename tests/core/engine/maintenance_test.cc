@@ -136,9 +136,9 @@ TEST_CASE("the journal stays within its size limit without RunMaintenance",
   REQUIRE(names.ok());
   for (const std::string& name : *names) {
     auto file = memory.OpenFile("log/journal/" + name, FileSystem::Open::kReadOnly);
-    journal += *(*file)->Size();
+    if (name != "reserve") journal += *(*file)->Size();
   }
-  CHECK(journal <= 5 << 20);
+  CHECK(journal <= 5 << 19);
   CHECK(topic->GetWatermarks(0)->high_watermark == 400);
 }
 

@@ -15,13 +15,13 @@ namespace {
 using internal::JournalFiles;
 using internal::JournalListPath;
 using internal::JournalPath;
-using internal::JournalReservePath;
 using internal::kFirstJournalFileBytes;
 
 const internal::Uuid kLogId = {{'l', 'o', 'g'}};
 
 struct FilesFixture {
-  explicit FilesFixture(int64_t max_bytes = 64 << 20) : files(&disk, "/log", max_bytes) {
+  explicit FilesFixture(int64_t max_bytes = 64 << 20)
+      : files(&disk, "/log", max_bytes, [this](int64_t bytes) { reported_bytes = bytes; }) {
     EVENTLOG_ASSERT(memory.CreateDirectory("/log").ok());
     EVENTLOG_ASSERT(memory.CreateDirectory("/log/journal").ok());
     EVENTLOG_ASSERT(memory.SyncDirectory("/").ok() && memory.SyncDirectory("/log").ok());
@@ -30,6 +30,7 @@ struct FilesFixture {
 
   MemoryFileSystem memory;
   FaultFileSystem disk{&memory};
+  int64_t reported_bytes = 0;
   JournalFiles files;
   uint64_t sequence = 0;
 
@@ -393,40 +394,17 @@ TEST_CASE("PrepareRoom creates a journal file only if the group would not fit", 
   CHECK(fixture.disk.Count("OpenFile") == 0);
 }
 
-TEST_CASE("the reserve file that sets aside disk space for recovery is as large as the journal",
-          "[journal]") {
+TEST_CASE("the journal reports each change of its size", "[journal]") {
   FilesFixture fixture;
-  const std::string reserve = JournalReservePath("/log");
-  CHECK(fixture.Size(reserve) == kFirstJournalFileBytes);
+  CHECK(fixture.reported_bytes == kFirstJournalFileBytes);
   while (!fixture.Write(100 << 10)) {
   }
-  CHECK(fixture.Size(reserve) == 3 * kFirstJournalFileBytes);
+  CHECK(fixture.reported_bytes == 3 * kFirstJournalFileBytes);
   fixture.Write(300 << 10);
   REQUIRE(fixture.files.PrepareSpare().ok());
-  CHECK(fixture.Size(reserve) == 7 * kFirstJournalFileBytes);
-
-  CHECK(fixture.files.ReleaseReserve());
-  CHECK(fixture.Size(reserve) == -1);
-  CHECK_FALSE(fixture.files.ReleaseReserve());
-  REQUIRE(fixture.files.Shrink().ok());
-  CHECK(fixture.Size(reserve) == 7 * kFirstJournalFileBytes);
-  CHECK(fixture.files.ReleaseReserve());
-  REQUIRE(fixture.files.Open(kLogId).ok());
-  CHECK(fixture.Size(reserve) == 7 * kFirstJournalFileBytes);
-}
-
-TEST_CASE("the journal works without its reserve file if there is no space for it", "[journal]") {
-  FilesFixture fixture;
-  REQUIRE(fixture.files.ReleaseReserve());
-  fixture.disk.Intercept([](const FaultFileSystem::Call& call) {
-    return call.name == "Allocate" && call.path == JournalReservePath("/log")
-               ? internal::MakeError(ErrorReason::kDiskFull, "full")
-               : absl::OkStatus();
-  });
-  REQUIRE(fixture.files.Open(kLogId).ok());
-  while (!fixture.Write(100 << 10)) {
-  }
-  CHECK(fixture.Size(1) == 2 * kFirstJournalFileBytes);
+  CHECK(fixture.reported_bytes == 7 * kFirstJournalFileBytes);
+  fixture.files.Close();
+  CHECK(fixture.reported_bytes == 0);
 }
 
 TEST_CASE("the journal shrinks back to its size limit after a burst", "[journal]") {
@@ -434,14 +412,14 @@ TEST_CASE("the journal shrinks back to its size limit after a burst", "[journal]
   for (int i = 0; i < 20; ++i) fixture.Write(200 << 10);
   fixture.Write(3 << 20);
   REQUIRE(fixture.files.Shrink().ok());
-  CHECK(fixture.Size(JournalReservePath("/log")) > 7 << 20);  // no file is free yet
-  fixture.Write(56, /*sync=*/true);                           // a checkpoint's mark
+  CHECK(fixture.reported_bytes > 7 << 20);  // no file is free yet
+  fixture.Write(56, /*sync=*/true);         // a checkpoint's mark
   fixture.files.FreeBelow(fixture.sequence, fixture.files.last_place());
   const bool fails = GENERATE(false, true);
   if (fails) {
     fixture.disk.FailNext("Rename", FaultFileSystem::Fault::kDiskFull);
     CHECK(internal::IsDiskFull(fixture.files.Shrink()));
-    CHECK(fixture.Size(JournalReservePath("/log")) > 7 << 20);
+    CHECK(fixture.reported_bytes > 7 << 20);
   }
   REQUIRE(fixture.files.Shrink().ok());
   int64_t bytes = 0;
@@ -451,8 +429,8 @@ TEST_CASE("the journal shrinks back to its size limit after a burst", "[journal]
   }
   CHECK(bytes <= 1 << 20);
   CHECK(bytes >= 512 << 10);
-  CHECK(fixture.Size(JournalReservePath("/log")) == bytes);
-  CHECK(fixture.memory.List("/log/journal")->size() == fixture.Listed().size() + 2);
+  CHECK(fixture.reported_bytes == bytes);
+  CHECK(fixture.memory.List("/log/journal")->size() == fixture.Listed().size() + 1);
   fixture.Write(200 << 10);
   REQUIRE(fixture.files.Open(kLogId).ok());
 }

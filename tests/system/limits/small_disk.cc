@@ -44,11 +44,14 @@ bool MountImage(const std::string& path, const std::string& file_system, int meb
 
 }  // namespace
 
-bool MountSmallDisk(const std::string& path, const std::string& file_system) {
+bool MountSmallDisk(const std::string& path, const std::string& file_system, int mebibytes) {
   if (!Isolate()) return false;
   if (file_system == "xfs") return MountImage(path, file_system, 300);
   if (file_system == "btrfs") return MountImage(path, file_system, 128);
-  return mount("none", path.c_str(), file_system.c_str(), 0, "size=6m,mode=0700") == 0;
+  // The options are those of a large volume, with the smallest journal.
+  if (file_system == "ext4") return MountImage(path, "ext4 -b 4096 -J size=4", mebibytes + 4);
+  const std::string options = fmt::format("size={}m,mode=0700", mebibytes);
+  return mount("none", path.c_str(), file_system.c_str(), 0, options.c_str()) == 0;
 }
 
 }  // namespace eventlog::test

@@ -9,18 +9,19 @@
 
 namespace eventlog::test {
 
-// Mounts a file system at `path`, visible only to this process and its children: a 6 MiB tmpfs, or
-// an XFS or btrfs of minimum size, which requires root. Returns false if that is not possible.
-bool MountSmallDisk(const std::string& path, const std::string& file_system);
+// Mounts a file system at `path`, visible only to this process and its children: a tmpfs or an ext4
+// of the given size, or an XFS or btrfs of minimum size. All but tmpfs require root. Returns false
+// if that is not possible.
+bool MountSmallDisk(const std::string& path, const std::string& file_system, int mebibytes);
 
 // Calls `body` with a path on a small disk, and checks that it returns no failure message.
 template <typename Body>
-void OnSmallDisk(const std::string& file_system, Body body) {
+void OnSmallDisk(const std::string& file_system, Body body, int mebibytes = 6) {
   constexpr char kSkipped[] = "cannot be mounted here";
   const TempDir directory;
   const std::string report = ReportOfChild([&] {
-    return MountSmallDisk(directory.path(), file_system) ? body(directory.path())
-                                                         : std::string(kSkipped);
+    return MountSmallDisk(directory.path(), file_system, mebibytes) ? body(directory.path())
+                                                                    : std::string(kSkipped);
   });
   if (report == kSkipped) {
     WARN(file_system << " " << report << ": skipped");

@@ -12,8 +12,8 @@ namespace eventlog::test {
 namespace {
 
 constexpr int64_t kMiB = 1 << 20;
-// The list of files, and the reserve's blocks for up to 16 partitions.
-constexpr int64_t kOverheadBytes = int64_t{17} * 4096;
+// The list of files, and the smallest size of the reserve beyond that of the journal.
+constexpr int64_t kOverheadBytes = 4096 + (256 << 10);
 
 // A disk that can report its free space.
 class Volume final : public ForwardingFiles {
