@@ -34,6 +34,7 @@ class Supervisor {
   absl::Status SuspendAcrossFailover();
   absl::Status KillDuringFsync();
   absl::Status Restore();
+  absl::Status FillDisk();
   absl::Status AwaitProgress();
   // Waits until `holds` is true for every workload in every member.
   template <typename Condition>
@@ -99,6 +100,8 @@ absl::Status Supervisor::Inject(Fault fault) {
       return KillDuringFsync();
     case Fault::kRestore:
       return Restore();
+    case Fault::kFullDisk:
+      return FillDisk();
   }
   return absl::OkStatus();
 }
@@ -147,6 +150,26 @@ absl::Status Supervisor::KillDuringFsync() {
   members_.Start(victim);
   EVENTLOG_RETURN_IF_ERROR(RunFor(50, 100));
   held.holds_fsync = false;
+  return absl::OkStatus();
+}
+
+// The writer is killed while the disk is full, and the log is recovered before space is free again.
+absl::Status Supervisor::FillDisk() {
+  DiskFacts& disk = facts_->disk;
+  disk.free_bytes = disk.rejections = 0;
+  disk.is_full = true;
+  // The workloads may not use up their preallocated space.
+  EVENTLOG_RETURN_IF_ERROR(
+      members_.RunUntil([&] { return disk.rejections > 0; }, absl::Seconds(1)));
+  ++facts_->round;  // the workloads continue at full speed
+  EVENTLOG_RETURN_IF_ERROR(RunFor(100, 300));
+  EVENTLOG_ASSIGN_OR_RETURN(const std::size_t writer, AwaitWriter());
+  history_ += fmt::format(" ({} rejections, writer {})", disk.rejections.load(), writer);
+  members_.Kill(writer);
+  members_.Start(writer);
+  EVENTLOG_RETURN_IF_ERROR(AwaitWriter().status());
+  EVENTLOG_RETURN_IF_ERROR(RunFor(50, 150));
+  disk.is_full = false;
   return absl::OkStatus();
 }
 

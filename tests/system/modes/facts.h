@@ -96,6 +96,13 @@ struct ReaderFacts {
   std::atomic<int64_t> killed_polls;
 };
 
+// The disk of the logs (see full_disk.h).
+struct DiskFacts {
+  std::atomic<bool> is_full;
+  std::atomic<int64_t> free_bytes;  // while it is full: what the logs have released by truncation
+  std::atomic<int64_t> rejections;  // how often a workload has received kDiskFull
+};
+
 struct Facts {
   std::atomic<int64_t> round;  // increases before and after each fault
   std::atomic<int64_t> restores;
@@ -110,6 +117,7 @@ struct Facts {
   std::array<std::array<ReaderFacts, 8>, 16> readers;  // by number of restores
   std::array<TargetFacts, 2> targets;                  // of writable logs, and of the read-only log
   CoordinatorFacts coordinator;
+  DiskFacts disk;
 };
 
 }  // namespace eventlog::test::modes

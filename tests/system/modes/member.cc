@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/time/clock.h"
 #include "fmt/format.h"
+#include "system/modes/full_disk.h"
 #include "system/modes/workload.h"
 
 namespace eventlog::test::modes {
@@ -89,6 +90,10 @@ class WorkloadRunner {
     report_.last_error.Set(error.ToString());
     // Errors are expected while the log closes, but wrong results are not.
     if (this_member->must_close && !absl::IsInternal(error)) return;
+    if (ReasonOf(error) == ErrorReason::kDiskFull) {
+      ++facts_.disk.rejections;
+      return;
+    }
     if (IsTransient(error, member_.plan().deployment)) return;
     Fail(&facts_, fmt::format("{} in member {} ({}): {}", feature_.name, member_.index(),
                               NameOf(mode), error.ToString()));
@@ -106,6 +111,7 @@ class WorkloadRunner {
 
 void RunMember(const Plan& plan, Facts* facts, std::size_t member, uint64_t seed) {
   this_member = &facts->members[member];
+  ObeyDiskFacts(&facts->disk, plan.log_directory());
   MemberLog log(plan, facts, member);
   absl::Status status = log.Open();
   while (plan.IsReadOnly(member) && ReasonOf(status) == ErrorReason::kDirectoryNotFound) {

@@ -30,15 +30,17 @@ enum class Fault {
   kClockJump,
   kStoppedReaders,
   kRestore,
+  kFullDisk,
 };
-inline constexpr std::array<std::string_view, 8> kFaultNames = {"kill",
+inline constexpr std::array<std::string_view, 9> kFaultNames = {"kill",
                                                                 "close",
                                                                 "suspension",
                                                                 "suspension across a failover",
                                                                 "kill during an fsync",
                                                                 "clock jump",
                                                                 "stopped readers",
-                                                                "restore"};
+                                                                "restore",
+                                                                "full disk"};
 
 // The length of a day in the topics of the readers that kStoppedReaders stops for 60 days.
 inline constexpr int64_t kSimulatedDayMs = 10;
