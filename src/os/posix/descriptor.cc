@@ -80,6 +80,18 @@ int MoveUp(int fd) {
   return moved;
 }
 
+// The lowest numbers are used as they are, because moving the first one grows the kernel's
+// descriptor table, which can take milliseconds.
+int MoveAboveSelect(int fd) {
+  constexpr int kFirstMoved = 64;
+  constexpr int kSelectLimit = 1024;
+  if (fd < kFirstMoved || fd >= kSelectLimit) return fd;
+  const int moved = fcntl(fd, F_DUPFD_CLOEXEC, kSelectLimit);
+  if (moved < 0) return fd;  // the limit leaves no such number for the application either
+  CloseDescriptor(fd);
+  return moved;
+}
+
 }  // namespace
 
 int NewDescriptor(absl::FunctionRef<int()> make) {
@@ -91,7 +103,8 @@ int NewDescriptor(absl::FunctionRef<int()> make) {
 }
 
 int OpenDescriptor(int directory_fd, const std::string& path, int flags) {
-  return NewDescriptor([&] { return openat(directory_fd, path.c_str(), flags | O_CLOEXEC, 0600); });
+  return MoveAboveSelect(
+      NewDescriptor([&] { return openat(directory_fd, path.c_str(), flags | O_CLOEXEC, 0600); }));
 }
 
 void CloseDescriptor(int fd) {

@@ -1,9 +1,12 @@
 // RLIMIT_FSIZE, which raises SIGXFSZ, RLIMIT_NOFILE, RLIMIT_NPROC and seccomp, in a child process.
+#include <fcntl.h>
 #include <signal.h>
 #include <sys/resource.h>
+#include <sys/select.h>
 #include <sys/stat.h>
 
 #include <string>
+#include <vector>
 
 #include "support/catch.h"
 #include "support/child_report.h"
@@ -109,6 +112,36 @@ TEST_CASE("RLIMIT_NOFILE causes errors, and the log recovers once the limit is r
     if (report == "refused") ++refused;
   }
   CHECK(refused > 5);
+}
+
+TEST_CASE("the files of many logs leave the descriptors that select can use to the application",
+          "[limits][promise:low-descriptors]") {
+  constexpr rlim_t kLimit = 4096;
+  rlimit limit;
+  REQUIRE(getrlimit(RLIMIT_NOFILE, &limit) == 0);
+  if (limit.rlim_max < kLimit) {
+    WARN("the descriptor limit is too low: skipped");
+    return;
+  }
+  const auto [count, partitions] = GENERATE(table<int, int32_t>({{2, 600}, {40, 1}}));
+  const TempDir directory;
+  CHECK(ReportOfChild([&, logs = count, width = partitions]() -> std::string {
+          Limit(RLIMIT_NOFILE, kLimit);
+          std::vector<Log> open_logs;
+          for (int i = 0; i < logs; ++i) {
+            Log& log =
+                open_logs.emplace_back(*Log::Open({.directory = directory / std::to_string(i)}));
+            const Topic topic = *log.OpenTopic(
+                "t",
+                {.partitions = width, .durability = Durability::kProcess, .batch_bytes = 1024});
+            for (int32_t partition = 0; partition < width; ++partition) {
+              if (!topic.Append({.value = "v", .partition = partition}).ok()) return "Append";
+            }
+          }
+          int last = 0;
+          for (int i = 0; i < FD_SETSIZE - 100; ++i) last = open("/dev/null", O_RDONLY | O_CLOEXEC);
+          return last > 0 && last < FD_SETSIZE ? "" : std::to_string(last);
+        }) == "");
 }
 
 TEST_CASE("at the thread limit, Open fails with the cause, or works without a background thread",
