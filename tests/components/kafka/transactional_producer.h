@@ -12,7 +12,7 @@
 
 namespace eventlog::kafka {
 
-inline constexpr int16_t kEndTxn = 5;
+inline constexpr int16_t kEndTxnVersion = 5;
 
 // A transactional producer with its own connection, which behaves like librdkafka and Java clients.
 class TransactionalProducer {
@@ -57,7 +57,7 @@ class TransactionalProducer {
   // If `receives_response` is false, simulates a lost response.
   ErrorCode End(bool commits, bool receives_response = true) {
     const EndTxnRequest request = {id_, producer_.producer_id, producer_.producer_epoch, commits};
-    const auto response = client_.Call<EndTxnResponse>(request, kEndTxn);
+    const auto response = client_.Call<EndTxnResponse>(request, kEndTxnVersion);
     if (response.error_code != ErrorCode::kNone || !receives_response) return response.error_code;
     producer_ = {response.producer_id, response.producer_epoch};
     sequence_ = 0;

@@ -458,7 +458,7 @@ TEST_CASE("an open transaction can be committed or aborted after a restart",
     CHECK(All(log) == "aborted a ");
     Client client(address);
     const EndTxnRequest end = {"p", producer.producer_id, producer.producer_epoch, commits};
-    CHECK(client.Call<EndTxnResponse>(end, kEndTxn).error_code == ErrorCode::kNone);
+    CHECK(client.Call<EndTxnResponse>(end, kEndTxnVersion).error_code == ErrorCode::kNone);
     CHECK(Committed(log) == (commits ? "a " : ""));
     ErrorCode code = ErrorCode::kNone;
     CHECK(CommittedOffset(&client, true, &code) == (commits ? 7 : -1));

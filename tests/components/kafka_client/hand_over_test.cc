@@ -157,7 +157,8 @@ TEST_CASE("an open transaction holds back a consumer of a cluster, and prevents 
         {{"transactional.id", "p"}, {"transaction.timeout.ms", "900000"}});
     REQUIRE(rd_kafka_init_transactions(producer.get(), -1) == nullptr);
     REQUIRE(rd_kafka_begin_transaction(producer.get()) == nullptr);
-    REQUIRE(rd_kafka_producev(producer.get(), RD_KAFKA_V_TOPIC("orders"), RD_KAFKA_V_END) == 0);
+    const rd_kafka_vu_t topic = {.vtype = RD_KAFKA_VTYPE_TOPIC, .u = {.cstr = "orders"}};
+    REQUIRE(rd_kafka_produceva(producer.get(), &topic, 1) == nullptr);
     while (log.DescribeTopic("orders")->partitions[0].watermarks.high_watermark == 10) {
       absl::SleepFor(absl::Milliseconds(5));
     }
