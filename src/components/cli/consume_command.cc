@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <utility>
 
 #include "cli/commands.h"
@@ -39,8 +40,13 @@ absl::Status PrintPolled(const ConsumerRecords& records, Consumer* consumer,
   }
   EVENTLOG_RETURN_IF_ERROR(printer->Flush());
   if (seen == 0) return absl::OkStatus();
-  if (seen == records.size()) return consumer->Commit();  // also past transaction markers
-  return consumer->Commit(OffsetsAfter({records.begin(), seen}));
+  const std::vector<TopicPartitionOffset> offsets = OffsetsAfter({records.begin(), seen});
+  // A group that stops before a transaction marker would report it as lost once it has expired.
+  const bool is_past_marker =
+      seen == records.size() && std::ranges::any_of(offsets, [consumer](const auto& next) {
+        return consumer->Position({next.topic, next.partition}).value_or(0) > next.offset;
+      });
+  return is_past_marker ? consumer->Commit() : consumer->Commit(offsets);
 }
 
 // Seeks every assigned partition to `offset`. A partition in which `offset` is out of range uses
