@@ -22,6 +22,7 @@
 #include "kafka/protocol/placement_messages.h"
 #include "support/catch.h"
 #include "support/child_report.h"
+#include "support/free_port.h"
 #include "support/no_threads.h"
 #include "support/temp_dir.h"
 
@@ -166,7 +167,7 @@ TEST_CASE("Metadata returns the advertised address", "[kafka]") {
 
 TEST_CASE("each listener advertises its own address", "[kafka]") {
   Log log = *Log::Open({.memory = true});
-  const std::string free = KafkaServer::Start(log)->address();
+  const std::string free = "127.0.0.1:" + std::to_string(test::FreePort());
   const KafkaServer server =
       *KafkaServer::Start(log, {.more_listeners = {{free, "neighbour.example:29092"}}});
   const auto advertised = [](const std::string& address) {
