@@ -27,7 +27,7 @@ TEST_CASE("a backup made by the CLI restores the records and the group offsets",
     CHECK(copied.err.empty());  // no progress bar without a terminal
   }
   std::filesystem::remove_all(log);
-  std::filesystem::rename(copy, log);
+  REQUIRE(RunTool({"restore", copy, log}).exit_code == 0);
   CHECK(RunTool({"consume", log, "t", "--group", "g"}).out == "second\nthird\n");
 }
 

@@ -169,7 +169,8 @@ TEST_CASE_METHOD(SixPoints, "a backup continues after a corrupt newest point", "
   CHECK(RestoredState() == states.back());
 }
 
-TEST_CASE_METHOD(ShippedLog, "retention applies to an old point only once it is opened for writing",
+TEST_CASE_METHOD(ShippedLog,
+                 "retention applies to an old point only a day after it is opened for writing",
                  "[backup]") {
   const Topic topic = Must(log.OpenTopic("t", {.retention = absl::Hours(1)}));
   Ship();
@@ -187,6 +188,9 @@ TEST_CASE_METHOD(ShippedLog, "retention applies to an old point only once it is 
   log = OpenLog(inspected);
   CHECK(ReadTopic(&log, "t").size() == 1);
   Open("restored");
+  Must(log.RunMaintenance());
+  CHECK(ReadTopic(&log, "t").size() == 1);
+  clock.Advance(absl::Hours(25));
   Must(log.RunMaintenance());
   CHECK(ReadTopic(&log, "t").empty());
 }

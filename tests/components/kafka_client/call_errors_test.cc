@@ -18,7 +18,9 @@ struct ClusterHandles {
     REQUIRE(broker.log().AlterOffsets("g", offsets).ok());
     log = *OpenKafka(options, "test");
     topic = *log.OpenTopic("t");
-    consumer = *log.NewConsumer({.group = "g", .assignment = all});
+    // With this policy, the consumer fetches its committed offset only when it needs it.
+    consumer = *log.NewConsumer(
+        {.group = "g", .assignment = all, .auto_offset_reset = AutoOffsetReset::kEarliest});
     producer = *log.NewProducer();
     batch.Append(topic, {.value = "v"}).CommitOffsets({.group = "h"}, offsets);
   }

@@ -328,7 +328,8 @@ TEST_CASE("a tailing read-only consumer sees each record once, in order, despite
   REQUIRE(log.ok());
   std::map<std::string, std::pair<Consumer, int64_t>> followed;
   for (const std::string& topic : kTopics) {
-    followed[topic] = {*log->NewConsumer({.topics = {topic}}), 0};
+    followed[topic] = {
+        *log->NewConsumer({.topics = {topic}, .auto_offset_reset = AutoOffsetReset::kEarliest}), 0};
   }
   ConsumerRecords records;
   const auto look = [&] {

@@ -117,8 +117,7 @@ TEST_CASE("retention deletes nothing early if the clock is set back between open
   CHECK(log.start() == 40);  // deleted on time, not a year late
 }
 
-// docs/guarantees.md allows this deletion and no more: offsets continue, and new records are kept.
-TEST_CASE("a log opened with the clock years ahead deletes old records but keeps working",
+TEST_CASE("a log opened with the clock years ahead keeps its records and keeps working",
           "[crash]") {
   JumpingLog log({.retention = absl::Hours(1), .segment_bytes = 64 << 10});
   const bool killed = GENERATE(true, false);
@@ -127,12 +126,11 @@ TEST_CASE("a log opened with the clock years ahead deletes old records but keeps
   log.Jump(10 * kYear);
   killed ? log.Reopen(killed) : log.Open();
   log.Maintain(absl::Minutes(5));
-  // After a kill, the age of the newest records counts from the open that recovered them.
-  if (!killed) CHECK(log.start() == 20);
+  CHECK(log.start() == 0);
   log.Append(3);
   log.Maintain(absl::Minutes(30));
   CHECK(log.end() == 23);
-  CHECK(log.start() <= 20);
+  CHECK(log.start() == 0);
   log.CheckLookups();
   log.Jump(-10 * kYear);
   log.Reopen(killed);

@@ -41,7 +41,8 @@ foreach(python IN LISTS EVENTLOG_PYTHON)
     add_test(NAME "python ${version}: ${file}" ${configurations}
       COMMAND ${python} -m pytest -q ${file}
       WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-    set_tests_properties("python ${version}: ${file}" PROPERTIES
+    # pytest exits with 5 if a whole file is skipped, because this Python lacks a library.
+    set_tests_properties("python ${version}: ${file}" PROPERTIES SKIP_RETURN_CODE 5
       LABELS python TIMEOUT ${eventlog_test_seconds} ENVIRONMENT "${environment}")
   endforeach()
   set_tests_properties("python ${version}: test_kills.py" PROPERTIES

@@ -184,7 +184,8 @@ def test_keep_deletes_only_finished_jobs_and_their_outcomes(caplog: pytest.LogCa
         pass_time(run=True)
         assert (kept.state, kept.args) == ("done", ["kept"])
         log.topic("jobs", configs={"retain.for.groups": "audit,jobs.workers"})
-    assert caplog.messages == []
+    assert len(caplog.messages) == 2  # once for each stopped group
+    assert all(message.startswith("retention keeps expired records of topic jobs") for message in caplog.messages)
 
 
 @pytest.mark.parametrize("config", ["retention.ms", "retention.bytes"])

@@ -484,16 +484,17 @@ TEST_CASE("Producer reports a full disk and recovers when space is available",
   REQUIRE(producer->Flush().ok());
   slow.files.FailAll("Allocate", FaultFileSystem::Fault::kDiskFull);
   const std::string large(600 << 10, 'x');
+  // Once the log lacks part of its disk reserve, Send itself returns the error.
   for (int i = 0; i < 2; ++i) {
-    REQUIRE(
-        producer->Send(slow.topic, {.value = large, .partition = 0}, slow.results.Callback()).ok());
+    const std::size_t callbacks = slow.results.reasons().size();
+    const absl::Status sent =
+        producer->Send(slow.topic, {.value = large, .partition = 0}, slow.results.Callback());
     REQUIRE(producer->Flush().ok());  // the error went to the callback
+    REQUIRE(slow.results.reasons().size() == callbacks + (sent.ok() ? 1 : 0));
+    CHECK((sent.ok() ? slow.results.reasons().back() : ReasonOf(sent)) == ErrorReason::kDiskFull);
   }
-  CHECK(slow.results.reasons() == std::vector<ErrorReason>{ErrorReason::kNone,
-                                                           ErrorReason::kDiskFull,
-                                                           ErrorReason::kDiskFull});
-  REQUIRE(producer->Send(slow.topic, {.value = large, .partition = 0}).ok());
-  const absl::Status first = producer->Flush();
+  absl::Status first = producer->Send(slow.topic, {.value = large, .partition = 0});
+  if (first.ok()) first = producer->Flush();
   CHECK(ReasonOf(first) == ErrorReason::kDiskFull);
   CHECK(producer->Flush().ok());  // the error is reported once
   slow.Heal();
