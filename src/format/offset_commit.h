@@ -9,8 +9,8 @@
 //
 // An entry whose topic begins with "__:" is a note about the group, and not an offset:
 //
-//      "__:holds:" + name or pattern   the group holds these topics; `metadata` is an excluded
-//      topic
+//      "__:holds:" + name or pattern   the group holds these topics, except the one that
+//                                      `metadata` names
 //      "__:missed:" + topic            compaction has removed tombstones that the group had not
 //                                      read, from `metadata` (decimal) up to `offset` (exclusive)
 #pragma once

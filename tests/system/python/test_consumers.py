@@ -88,9 +88,10 @@ def test_poll_raises_until_its_batch_is_finished_or_rewound(log: Log) -> None:
     fill(log, 6, partitions=2)
     with log.consumer("g", "t") as consumer:
         batch = consumer.poll()
-        for call in [consumer.poll, consumer.__next__]:
-            with raises("UNFINISHED_BATCH"):
-                call()
+        with raises("UNFINISHED_BATCH"):
+            consumer.poll()
+        with raises("UNFINISHED_BATCH"):
+            next(consumer)
         with log.write() as write:
             write.done(batch[-1])
         left = [record.text for record in batch if record.partition != batch[-1].partition]

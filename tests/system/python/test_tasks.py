@@ -188,15 +188,12 @@ def test_keep_deletes_only_finished_jobs_and_their_outcomes(caplog: pytest.LogCa
     assert all(message.startswith("retention keeps expired records of topic jobs") for message in caplog.messages)
 
 
-@pytest.mark.parametrize("config", ["retention.ms", "retention.bytes"])
-def test_retention_that_ignores_the_group_is_reported_once(
-    log: Log, config: str, caplog: pytest.LogCaptureFixture
-) -> None:
-    jobs = log.queue("jobs", timeout=0)
-    log.alter_topic("jobs", configs={config: 1_000_000})
-    jobs.run(print)
-    assert len(caplog.messages) == 1
-    log.queue("jobs", timeout=0).run(print)
-    assert len(caplog.messages) == 1 and "pass keep= to Log.queue" in caplog.text
-    log.queue("jobs", group="other")
-    assert len(caplog.messages) == 2
+def test_a_size_limit_that_deletes_waiting_jobs_is_reported(caplog: pytest.LogCaptureFixture) -> None:
+    with eventlog.memory(now=START) as log:
+        log.topic("jobs", configs={"retention.bytes": 65_536, "segment.bytes": 65_536})
+        jobs = log.queue("jobs", timeout=0)
+        for _ in range(50):
+            jobs.put("x" * 10_000)
+        log.advance(DAY)
+        assert len(list(jobs)) < 50
+    assert "jobs.workers" in caplog.text

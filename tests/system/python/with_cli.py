@@ -6,6 +6,7 @@ import re
 import shutil
 import signal
 import subprocess
+from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from pathlib import Path
 from urllib.request import Request, urlopen
@@ -88,7 +89,8 @@ def test_readers_report_an_open_transaction_and_skip_an_aborted_one(
         aborted.stdin.write(b"aborted\n" * 10_000)
         aborted.stdin.flush()
         eventually(lambda: list(log.read("orders", read_committed=False)))
-        for reader in [log.read("orders", until=1), log.queue("orders", timeout=0)]:
+        readers: list[Iterable[object]] = [log.read("orders", until=1), log.queue("orders", timeout=0)]
+        for reader in readers:
             caplog.clear()
             assert not list(reader)
             eventually(lambda: "orders-0: an open transaction" in caplog.text)
