@@ -5,12 +5,16 @@
 #include <array>
 #include <cstdlib>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/time/time.h"
 #include "base/error.h"
 #include "base/no_cancellation.h"
 #include "eventlog/clock.h"
+#include "eventlog/random.h"
 #include "eventlog/status_macros.h"
+#include "fmt/format.h"
 #include "io/awaited.h"
 
 namespace eventlog::inline v1::postgres {
@@ -20,6 +24,18 @@ namespace {
 // checks that the server is alive.
 constexpr absl::Duration kIdleThreshold = absl::Seconds(5);
 constexpr int kPollMs = 100;
+// A statement or its result may still be on its way when a probe does not find it.
+constexpr int kMaxMissedProbes = 3;
+
+// Finds the backend that executes a statement with the tag $1. Behind a pooler, its PID, $2, is
+// unknown. A backend whose statement is hidden may be the one.
+constexpr char kFindStatement[] = R"(
+SELECT pid::text FROM pg_stat_activity
+WHERE usename = session_user AND $2 IN ('', pid::text)
+  AND (state = 'disabled' OR query = '<insufficient privilege>' OR
+       (starts_with(query, $1) AND state = 'active' AND wait_event_type IS DISTINCT FROM 'Client')))";
+
+constexpr char kFindProcess[] = "SELECT pg_backend_pid()::text";
 
 }  // namespace
 
@@ -49,76 +65,95 @@ std::string_view ValidateConnection(const std::string& connection) {
 
 // --- connecting
 
-Session::Connection Session::Open(const std::string& connection) {
+Session::Connection Session::Open(const std::string& connection, const PGconn* same_server) {
   // libpq expands the user's connection string at `dbname`. The parameters listed before `dbname`
-  // are therefore defaults, and those listed after it override the connection string.
-  constexpr std::array kNames = {
-      "connect_timeout",  "keepalives_idle",  "keepalives_interval",
-      "keepalives_count", "tcp_user_timeout", "fallback_application_name",
-      "dbname",           "client_encoding",  static_cast<const char*>(nullptr)};
-  const std::array values = {"5",
-                             "10",
-                             "5",
-                             "4",
-                             "30000",
-                             "eventlog",
-                             connection.c_str(),
-                             "UTF8",
-                             static_cast<const char*>(nullptr)};
-  Connection opened(PQconnectdbParams(kNames.data(), values.data(), /*expand_dbname=*/1));
+  // are therefore defaults, and those listed after it override the connection string, unless they
+  // are null.
+  const std::pair<const char*, const char*> parameters[] = {
+      {"connect_timeout", "5"},       {"keepalives_idle", "10"},
+      {"keepalives_interval", "5"},   {"keepalives_count", "4"},
+      {"tcp_user_timeout", "30000"},  {"fallback_application_name", "eventlog"},
+      {"dbname", connection.c_str()}, {"client_encoding", "UTF8"},
+      {"host", PQhost(same_server)},  {"hostaddr", PQhostaddr(same_server)},
+      {"port", PQport(same_server)},  {nullptr, nullptr}};
+  std::vector<const char*> names;
+  std::vector<const char*> values;
+  for (const auto& [name, value] : parameters) {
+    names.push_back(name);
+    values.push_back(value);
+  }
+  Connection opened(PQconnectdbParams(names.data(), values.data(), /*expand_dbname=*/1));
   PQsetnonblocking(opened.get(), 1);
   PQsetNoticeProcessor(
       opened.get(), [](void*, const char*) {}, nullptr);
   return opened;
 }
 
-absl::Status Session::Connect(const std::string& connection) {
+void Session::OpenProbe(const Session& first) {
+  connection_ = Open(first.address_, first.connection_.get());
+  ended_ = PQstatus(connection_.get()) == CONNECTION_OK ? absl::OkStatus()
+                                                        : StatusOf(connection_.get(), nullptr);
+  longest_wait_ = kIdleThreshold;
+}
+
+absl::Status Session::ConnectPoolable(const std::string& connection) {
+  address_ = connection;
+  std::string id(8, '\0');
+  Random::System()->Fill(absl::MakeSpan(id));
+  tag_ = fmt::format("/* eventlog {} */ ", absl::BytesToHexString(id));
   connection_ = Open(connection);
   ended_ = absl::OkStatus();
   if (PQstatus(connection_.get()) != CONNECTION_OK) {
     return End(StatusOf(connection_.get(), nullptr));
   }
-  // Run a SET before the pooler check, because some poolers dedicate a server session to a client
-  // only after its first SET.
-  EVENTLOG_RETURN_IF_ERROR(Execute("SET bytea_output = 'hex'"));
-  EVENTLOG_RETURN_IF_ERROR(CheckNotShared(connection));
+  // A pooler gives libpq a fake backend PID.
+  has_pooler_ = true;
+  EVENTLOG_ASSIGN_OR_RETURN(const Result process, Query(kFindProcess));
+  has_pooler_ = Field(process, 0, 0) != std::to_string(PQbackendPID(connection_.get()));
+  return absl::OkStatus();
+}
+
+absl::Status Session::Connect(const std::string& connection) {
+  EVENTLOG_RETURN_IF_ERROR(ConnectPoolable(connection));
+  if (has_pooler_) {
+    // Some poolers dedicate a server session to a client only after its first SET. This one is
+    // harmless for the clients that may share the session.
+    EVENTLOG_RETURN_IF_ERROR(Execute("SET eventlog.is_connector = on"));
+    EVENTLOG_RETURN_IF_ERROR(CheckNotShared());
+  }
   // Enable server-side keepalives. If this machine dies, the server then ends the session and
   // releases its locks.
   return Execute(
-      "SET lock_timeout = '10s'; SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; "
-      "SET tcp_keepalives_count = 4; SET tcp_user_timeout = '30s'");
+      "SET bytea_output = 'hex'; SET lock_timeout = '10s'; SET tcp_keepalives_idle = 10; "
+      "SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 4; "
+      "SET tcp_user_timeout = '30s'");
 }
 
 // Fails if a connection pooler shares this server session with other clients, which would also
 // share its locks, settings and temporary tables.
 //
-// A pooler is present if libpq and the server report different backend PIDs. In that case a second
-// connection is opened, and both connections query their backend PID repeatedly. If the pooler
+// A second connection is opened, and both query their backend PID repeatedly. If the pooler
 // dedicates a session to each client, the second connection gets another PID or has to wait. If the
 // pooler shares sessions, the second connection soon gets the first one's PID, or the PID of the
 // first connection changes.
-absl::Status Session::CheckNotShared(const std::string& connection) {
-  constexpr char kProcess[] = "SELECT pg_backend_pid()::text";
+absl::Status Session::CheckNotShared() {
   constexpr int kProbes = 20;
-  EVENTLOG_ASSIGN_OR_RETURN(const Result first, Query(kProcess));
+  EVENTLOG_ASSIGN_OR_RETURN(const Result first, Query(kFindProcess));
   const std::string_view process = Field(first, 0, 0);
-  if (process == std::to_string(PQbackendPID(connection_.get()))) return absl::OkStatus();
   Session other;
-  other.connection_ = Open(connection);
-  other.ended_ = absl::OkStatus();
-  other.longest_wait_ = absl::Seconds(5);
+  other.OpenProbe(*this);
   // Two connectors that run this check concurrently could take turns in lockstep, so that each
   // always gets the same session. To avoid that, each sleeps for a different time, derived from the
   // fake backend PID that the pooler gave it.
   const int step_us = std::abs(PQbackendPID(connection_.get()) % 256);
   for (int i = 0; i < kProbes; ++i) {
     internal::UncancellableSleep(absl::Microseconds(i * step_us));
-    const absl::StatusOr<Result> its = other.Query(kProcess);
+    const absl::StatusOr<Result> its = other.Query(kFindProcess);
     if (!its.ok()) break;
     // Query twice on this connection. With one query per connection, a round-robin pooler with two
     // sessions would give each connection the same session every time.
-    EVENTLOG_ASSIGN_OR_RETURN(const Result own, Query(kProcess));
-    EVENTLOG_ASSIGN_OR_RETURN(const Result again, Query(kProcess));
+    EVENTLOG_ASSIGN_OR_RETURN(const Result own, Query(kFindProcess));
+    EVENTLOG_ASSIGN_OR_RETURN(const Result again, Query(kFindProcess));
     const bool is_same = Field(own, 0, 0) == process && Field(again, 0, 0) == process;
     if (is_same && Field(*its, 0, 0) != process) continue;
     return absl::FailedPreconditionError(
@@ -140,19 +175,26 @@ absl::Status Session::End(absl::Status why) {
 
 // --- statements
 
+absl::Status Session::BeginTransaction() {
+  return Execute(
+      "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL bytea_output = 'hex'; "
+      "SET LOCAL lock_timeout = '10s'; SET LOCAL idle_in_transaction_session_timeout = '30s'");
+}
+
 absl::Status Session::Execute(const std::string& statements) {
   EVENTLOG_RETURN_IF_ERROR(Begin());
-  EVENTLOG_ASSIGN_OR_RETURN(const Result result,
-                            AwaitResult(PQsendQuery(connection_.get(), statements.c_str()) != 0));
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const Result result,
+      AwaitResult(PQsendQuery(connection_.get(), (tag_ + statements).c_str()) != 0));
   return StatusOf(connection_.get(), result.get());
 }
 
 absl::StatusOr<Result> Session::Query(const std::string& statement, const Parameters& parameters) {
   EVENTLOG_RETURN_IF_ERROR(Begin());
   const std::vector<const char*> values = PointersTo(parameters);
-  const int sent =
-      PQsendQueryParams(connection_.get(), statement.c_str(), static_cast<int>(values.size()),
-                        nullptr, values.data(), nullptr, nullptr, /*resultFormat=*/1);
+  const int sent = PQsendQueryParams(connection_.get(), (tag_ + statement).c_str(),
+                                     static_cast<int>(values.size()), nullptr, values.data(),
+                                     nullptr, nullptr, /*resultFormat=*/1);
   EVENTLOG_ASSIGN_OR_RETURN(Result result, AwaitResult(sent != 0));
   EVENTLOG_RETURN_IF_ERROR(StatusOf(connection_.get(), result.get()));
   return result;
@@ -160,8 +202,9 @@ absl::StatusOr<Result> Session::Query(const std::string& statement, const Parame
 
 absl::Status Session::Copy(const std::string& statement, absl::FunctionRef<std::string()> next) {
   EVENTLOG_RETURN_IF_ERROR(Begin());
-  EVENTLOG_ASSIGN_OR_RETURN(const Result begun,
-                            AwaitResult(PQsendQuery(connection_.get(), statement.c_str()) != 0));
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const Result begun,
+      AwaitResult(PQsendQuery(connection_.get(), (tag_ + statement).c_str()) != 0));
   if (PQresultStatus(begun.get()) != PGRES_COPY_IN) return StatusOf(connection_.get(), begun.get());
   for (std::string piece = next(); !piece.empty(); piece = next()) {
     // Errors are reported when the COPY ends.
@@ -203,6 +246,7 @@ bool Session::TakeNotifications(std::string_view payload) {
 
 absl::Status Session::Begin() {
   woken_ = false;
+  missed_probes_ = 0;
   last_activity_ = last_alive_ = Clock::System()->Monotonic();
   return ended_;
 }
@@ -241,19 +285,37 @@ absl::Status Session::Await(short events) {
   pollfd socket = {.fd = PQsocket(connection_.get()), .events = events, .revents = 0};
   const bool is_ready = poll(&socket, 1, kPollMs) > 0;
   const absl::Duration now = clock->Monotonic();
-  if (is_ready) last_activity_ = last_alive_ = now;
+  if (is_ready) {
+    last_activity_ = last_alive_ = now;
+    missed_probes_ = 0;
+  }
   if (now - last_activity_ >= (woken_ ? kIdleThreshold : longest_wait_)) {
     return End(absl::CancelledError("the statement was cancelled before PostgreSQL responded"));
   }
   if (now - last_alive_ < kIdleThreshold) return absl::OkStatus();
-  if (!IsServerAlive()) {
-    return End(absl::UnavailableError("PostgreSQL is unresponsive and accepts no new connections"));
-  }
+  if (const absl::Status alive = CheckAlive(); !alive.ok()) return End(alive);
   last_alive_ = clock->Monotonic();
   return absl::OkStatus();
 }
 
-bool Session::IsServerAlive() const {
+// A proxy may keep acknowledging the packets of a connection whose server is gone, while it sends
+// new connections to another server. So the server must also know the statement.
+absl::Status Session::CheckAlive() {
+  if (!RespondsToPing()) {
+    return absl::UnavailableError("PostgreSQL is unresponsive and accepts no new connections");
+  }
+  Session probe;
+  probe.OpenProbe(*this);
+  const std::string process = has_pooler_ ? "" : std::to_string(PQbackendPID(connection_.get()));
+  const absl::StatusOr<Result> found = probe.Query(kFindStatement, {tag_, process});
+  if (!found.ok()) return absl::OkStatus();  // for example, at the limit of connections
+  missed_probes_ = PQntuples(found->get()) == 0 ? missed_probes_ + 1 : 0;
+  if (missed_probes_ < kMaxMissedProbes) return absl::OkStatus();
+  return absl::UnavailableError(
+      "the connection to PostgreSQL is dead: the server is not executing its statement");
+}
+
+bool Session::RespondsToPing() const {
   const PGconn* const here = connection_.get();
   constexpr std::array kNames = {"host",
                                  "hostaddr",

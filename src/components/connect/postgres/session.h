@@ -22,8 +22,8 @@ namespace eventlog::inline v1::postgres {
 std::string_view ValidateConnection(const std::string& connection);
 
 // One thread at a time may call the methods, except for Wakeup. Errors are those of StatusOf.
-// Statements have no timeout, but if the server becomes unreachable, the call fails with
-// Unavailable and the session ends.
+// Statements have no timeout, but if the server becomes unreachable, or is not executing the
+// statement, the call fails with Unavailable and the session ends.
 class Session {
  public:
   Session() = default;  // not connected
@@ -31,11 +31,18 @@ class Session {
   // Connects and sets a lock timeout for all statements. Fails with FailedPrecondition if a
   // connection pooler shares the session with other clients.
   absl::Status Connect(const std::string& connection);
+  // Connects without changing any state of the server session, so it works through any pooler.
+  absl::Status ConnectPoolable(const std::string& connection);
+  // Whether a pooler is between this connection and the server. It may drop notifications.
+  bool has_pooler() const { return has_pooler_; }
   void Close();
   // Cancels the current call if it has been waiting for the server for several seconds. The call
   // then fails with Cancelled, and the session ends. Thread-safe, and allowed at any time.
   void Wakeup() { woken_ = true; }
 
+  // Begins a transaction with the settings of Connect, at READ COMMITTED. The server ends it if
+  // this client falls silent, and thus releases its locks.
+  absl::Status BeginTransaction();
   // Executes statements without parameters.
   absl::Status Execute(const std::string& statements);
   // Executes one statement. All columns of its result must be of type text or bytea.
@@ -55,8 +62,11 @@ class Session {
   };
   using Connection = std::unique_ptr<PGconn, Finish>;
 
-  static Connection Open(const std::string& connection);
-  absl::Status CheckNotShared(const std::string& connection);
+  // Connects to the server of `same_server`, if that is set.
+  static Connection Open(const std::string& connection, const PGconn* same_server = nullptr);
+  // Opens a second connection, whose statements time out.
+  void OpenProbe(const Session& first);
+  absl::Status CheckNotShared();
   absl::Status Begin();
   // Waits for the statements that were sent, and returns the last result. If a statement starts a
   // COPY, returns as soon as the COPY has started.
@@ -64,10 +74,15 @@ class Session {
   absl::Status Flush();
   bool TakeNotifications(std::string_view payload);
   absl::Status Await(short events);
-  bool IsServerAlive() const;
+  absl::Status CheckAlive();
+  bool RespondsToPing() const;
   absl::Status End(absl::Status why);
 
   Connection connection_;
+  std::string address_;  // the connection string
+  std::string tag_;      // a comment before each statement, by which a probe finds it
+  bool has_pooler_ = false;
+  int missed_probes_ = 0;  // consecutive probes that have not found the current statement
   // Why the session has ended. OK while it is connected.
   absl::Status ended_ = absl::UnavailableError("not connected to PostgreSQL");
   absl::Duration longest_wait_ = absl::InfiniteDuration();
