@@ -1,4 +1,4 @@
 # eventlog::postgres: an outbox source and a sink, built on libpq.
 eventlog_connector(postgres
   PACKAGES PostgreSQL LIBRARIES PostgreSQL::PostgreSQL
-  SOURCES result.cc outbox.cc outbox_schema.cc session.cc sink.cc values.cc)
+  SOURCES result.cc outbox.cc outbox_schema.cc schema.cc session.cc sink.cc values.cc)

@@ -1,5 +1,6 @@
 #include "connect/sqlite/statement.h"
 
+#include "absl/strings/str_replace.h"
 #include "eventlog/status_macros.h"
 
 namespace eventlog::inline v1::sqlite {
@@ -87,6 +88,28 @@ std::string_view Statement::Bytes(int column) const {
   return bytes == nullptr
              ? std::string_view()
              : std::string_view(static_cast<const char*>(bytes), static_cast<std::size_t>(size));
+}
+
+absl::StatusOr<Schema::Rows> Schema::Run(const std::string& statement,
+                                         const std::vector<std::string>& parameters) {
+  // SQLite would number "$2" by its first appearance.
+  EVENTLOG_ASSIGN_OR_RETURN(
+      Statement prepared,
+      Statement::Prepare(database_, absl::StrReplaceAll(statement, {{"$", "?"}})));
+  int number = 0;
+  for (const std::string& parameter : parameters) prepared.BindText(number++, parameter);
+  for (Rows rows;;) {
+    EVENTLOG_ASSIGN_OR_RETURN(const bool has_row, prepared.Step());
+    if (!has_row) return rows;
+    std::vector<std::string>& row = rows.emplace_back();
+    for (int i = 0; i < prepared.columns(); ++i) row.emplace_back(prepared.Bytes(i));
+  }
+}
+
+absl::StatusOr<bool> Schema::HasTable(std::string_view table) {
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const Rows rows, Run("SELECT name FROM sqlite_master WHERE name = $1", {std::string(table)}));
+  return !rows.empty();
 }
 
 }  // namespace eventlog::inline v1::sqlite

@@ -7,10 +7,12 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "connect/sql_connection.h"
 #include "eventlog/record.h"
 
 namespace eventlog::inline v1::sqlite {
@@ -47,6 +49,7 @@ class Statement {
   // Prepares for the next execution, and ends the statement's implicit read transaction, if any.
   void Reset() { sqlite3_reset(statement_.get()); }
 
+  int columns() const { return sqlite3_column_count(statement_.get()); }
   bool IsNull(int column) const;
   bool IsBlob(int column) const;
   int64_t Integer(int column) const;
@@ -57,6 +60,23 @@ class Statement {
     void operator()(sqlite3_stmt* statement) const { sqlite3_finalize(statement); }
   };
   std::unique_ptr<sqlite3_stmt, Finalize> statement_;
+};
+
+// The tables of a connection's main database.
+class Schema final : public internal::SqlConnection {
+ public:
+  explicit Schema(sqlite3* database) : database_(database) {}
+
+  absl::StatusOr<Rows> Run(const std::string& statement,
+                           const std::vector<std::string>& parameters) override;
+  absl::StatusOr<bool> HasTable(std::string_view table) override;
+  std::string FullName(std::string_view table) const override { return std::string(table); }
+  // A write transaction already excludes all other writers.
+  absl::Status LockClaims() override { return absl::OkStatus(); }
+  std::string_view ShareLockClause() const override { return ""; }
+
+ private:
+  sqlite3* const database_;
 };
 
 }  // namespace eventlog::inline v1::sqlite
