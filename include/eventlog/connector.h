@@ -21,6 +21,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "eventlog/health.h"
 #include "eventlog/log.h"
 #include "eventlog/record.h"
 
@@ -28,6 +29,19 @@ namespace eventlog::inline v1 {
 namespace internal {
 class ConnectorRunner;
 }  // namespace internal
+
+// What the log knows about a connector, with which a task checks that its table belongs to this
+// log.
+struct TaskContext {
+  std::string name = {};     // ConnectorOptions::name
+  std::string lineage = {};  // see LineageOf
+  // Whether the log stores a position past the start, so the connector has made progress before.
+  bool has_position = false;
+  // Whether AdoptTable was called. The request ends when Start or Open has succeeded.
+  bool is_adopting = false;
+  // For a sink: the offsets up to which the log knows that the target has stored the records.
+  std::vector<TopicPartitionOffset> offsets = {};
+};
 
 // Base class of sources and sinks, like Kafka Connect's Task. All methods except Wakeup are called
 // by one thread at a time. No method may throw. Error messages are shown to users and must not
@@ -38,6 +52,10 @@ class ConnectorTask {
   // Validates the options without connecting. Returns InvalidArgument for options that can never
   // work; Connector::Start returns that error.
   [[nodiscard]] virtual absl::Status CheckOptions() const { return absl::OkStatus(); }
+  // Returns the HealthReport::kind of an outbox or an inbox. Empty: "source" or "sink".
+  [[nodiscard]] virtual std::string_view Kind() const { return {}; }
+  // Called before each SourceTask::Start or SinkTask::Open.
+  virtual void Initialize(const TaskContext& /*context*/) {}
   // Disconnects and releases exclusive resources such as locks, so that a connector on another
   // machine can take over. Called after every error, including an error of Start or Open, and by
   // Connector::Close.

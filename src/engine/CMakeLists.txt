@@ -24,3 +24,4 @@ target_sources(eventlog_cold PRIVATE
   topics/checkpointed_topic.cc topics/topic_manager.cc
   transactions/transaction_expiry.cc transactions/transaction_log.cc
   transactions/transactional_id.cc)
+eventlog_optional_sources(offsets/runner_health.cc)

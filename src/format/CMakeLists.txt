@@ -5,3 +5,4 @@ target_sources(eventlog PRIVATE
   transactions.cc watermark_note.cc)
 target_sources(eventlog_cold PRIVATE
   catalog_file.cc checkpoint.cc growth_history.cc journal_list.cc replica_status.cc)
+eventlog_optional_sources(runner_notes.cc)

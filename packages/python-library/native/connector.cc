@@ -1,21 +1,29 @@
 #include "connector.h"
 
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "eventlog/errors.h"
+#include "eventlog/health.h"
+#include "eventlog/lineage.h"
 #include "log.h"
+#include "nanobind/stl/tuple.h"
 #include "records.h"
 
 namespace eventlog::python {
 namespace {
 
+using RecordTuple = std::tuple<std::string, int32_t, int64_t, int64_t>;
+
 // The only member of a group. The log rejects its writes once another one has replaced it.
 class Member {
  public:
   Member(OpenLog& open, const std::string& group)
-      : log_(open.log), consumer_(Run([&] { return log_.NewConsumer({.group = group}); })) {}
+      : log_(open.log), report_{group}, consumer_(Run([&] {
+          return log_.NewConsumer({.group = group});
+        })) {}
   ~Member() {
     const GilRelease release;  // closing notifies the log's owner, which may block
     consumer_ = Consumer();
@@ -43,14 +51,58 @@ class Member {
     return nb::none();
   }
 
+  bool IsAdopting() {
+    return Run([&] { return eventlog::IsAdopting(log_, report_.name); });
+  }
+  void EndAdoption() {
+    Run([&] { return eventlog::EndAdoption(log_, report_.name); });
+  }
+
+  void Report(std::string kind, const nb::str& error, std::string reason, bool is_stopped,
+              const std::vector<RecordTuple>& records) {
+    using enum HealthReport::State;
+    const auto text = nb::cast<nb::bytes>(error.attr("encode")("utf-8", "replace"));
+    report_ = {.name = report_.name,
+               .kind = std::move(kind),
+               .state = is_stopped ? kStopped : (text.size() == 0 ? kRunning : kRetrying),
+               .error = std::string(text.c_str(), text.size()),
+               .reason = std::move(reason)};
+    for (const auto& [topic, partition, offset, tries] : records) {
+      report_.records.push_back({topic, partition, offset, tries});
+    }
+    Unlocked([&] { return StoreReport(); }).IgnoreError();  // the next call retries
+  }
+
   void Close() {
-    Run([&] { return consumer_.Close(); });
+    report_.state = HealthReport::State::kClosed;
+    Run([&] {
+      if (!report_.kind.empty()) StoreReport().IgnoreError();  // it then counts as lost
+      return consumer_.Close();
+    });
   }
 
  private:
+  absl::Status StoreReport() { return IsMember() ? ReportHealth(log_, report_) : absl::OkStatus(); }
+
   Log& log_;
+  HealthReport report_;
   Consumer consumer_;
 };
+
+nb::list Health(OpenLog& open) {
+  nb::list all;
+  for (const auto& [report, since, lag, is_stuck] : Run([&] { return DescribeHealth(open.log); })) {
+    nb::list records;
+    for (const FailingRecord& record : report.records) {
+      records.append(
+          nb::make_tuple(ToText(record.topic), record.partition, record.offset, record.tries));
+    }
+    all.append(nb::make_tuple(
+        ToText(report.name), ToText(report.kind), ToText(HealthStateName(report.state)), is_stuck,
+        absl::ToUnixMillis(since), ToText(report.error), ToText(report.reason), records, lag));
+  }
+  return all;
+}
 
 }  // namespace
 
@@ -68,7 +120,14 @@ void BindConnector(nb::module_& module) {
       .def(nb::init<OpenLog&, const std::string&>(), nb::keep_alive<1, 2>())
       .def("is_member", &Member::IsMember)
       .def("write", &Member::Write)
+      .def("is_adopting", &Member::IsAdopting)
+      .def("end_adoption", &Member::EndAdoption)
+      .def("report", &Member::Report)
       .def("close", &Member::Close);
+  module.def("request_adoption", [](OpenLog& open, const std::string& name) {
+    Run([&] { return AdoptTable(open.log, name); });
+  });
+  module.def("health", Health);
 }
 
 }  // namespace eventlog::python

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "eventlog/lineage.h"
 #include "eventlog/status_macros.h"
 #include "events.h"
 #include "records.h"
@@ -158,6 +159,7 @@ void BindLog(nb::module_& module) {
            [](OpenLog& open, Name name) { Run([&] { return open.log.DeleteTopic(name); }); })
       .def("topics",
            [](OpenLog& open) { return ToTexts(Run([&] { return open.log.ListTopics(); })); })
+      .def("lineage", [](OpenLog& open) { return Run([&] { return LineageOf(open.log); }); })
       .def("groups",
            [](OpenLog& open) { return ToTexts(Run([&] { return open.log.ListGroups(); })); })
       .def("delete_group",

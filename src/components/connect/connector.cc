@@ -70,8 +70,9 @@ absl::Status CheckTopics(const Log& log, const ConnectorOptions& options) {
 }
 
 absl::StatusOr<std::unique_ptr<ConnectorRunner>> StartRunner(
-    Log& log, std::unique_ptr<internal::Transfer> transfer, const ConnectorOptions& options) {
-  auto runner = std::make_unique<ConnectorRunner>(log, std::move(transfer), options);
+    Log& log, ConnectorTask* task, std::unique_ptr<internal::Transfer> transfer,
+    const ConnectorOptions& options) {
+  auto runner = std::make_unique<ConnectorRunner>(log, task, std::move(transfer), options);
   EVENTLOG_RETURN_IF_ERROR(runner->Start());
   return runner;
 }
@@ -85,9 +86,11 @@ absl::StatusOr<Connector> Connector::Start(Log& log, std::unique_ptr<SourceTask>
   EVENTLOG_RETURN_IF_ERROR(source->CheckOptions());
   EVENTLOG_RETURN_IF_ERROR(CheckAcceptsWrites(log));
   EVENTLOG_RETURN_IF_ERROR(CheckTopics(log, options));
+  ConnectorTask* const task = source.get();
   auto transfer = std::make_unique<internal::SourceTransfer>(log, std::move(source), options);
   Connector connector;
-  EVENTLOG_ASSIGN_OR_RETURN(connector.runner_, StartRunner(log, std::move(transfer), options));
+  EVENTLOG_ASSIGN_OR_RETURN(connector.runner_,
+                            StartRunner(log, task, std::move(transfer), options));
   return connector;
 }
 
@@ -97,11 +100,13 @@ absl::StatusOr<Connector> Connector::Start(Log& log, std::unique_ptr<SinkTask> s
   EVENTLOG_RETURN_IF_ERROR(CheckSink(options));
   EVENTLOG_RETURN_IF_ERROR(sink->CheckOptions());
   EVENTLOG_RETURN_IF_ERROR(CheckTopics(log, options));
+  ConnectorTask* const task = sink.get();
   auto transfer = std::make_unique<internal::SinkTransfer>(log, std::move(sink), options);
   const absl::Status readable = transfer->NewReader().status();
   if (!absl::IsNotFound(readable)) EVENTLOG_RETURN_IF_ERROR(readable);
   Connector connector;
-  EVENTLOG_ASSIGN_OR_RETURN(connector.runner_, StartRunner(log, std::move(transfer), options));
+  EVENTLOG_ASSIGN_OR_RETURN(connector.runner_,
+                            StartRunner(log, task, std::move(transfer), options));
   return connector;
 }
 

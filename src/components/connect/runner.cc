@@ -6,6 +6,9 @@
 #include "base/error.h"
 #include "base/no_cancellation.h"
 #include "base/text.h"
+#include "connect/sink_position.h"
+#include "connect/source_transfer.h"
+#include "eventlog/lineage.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {
@@ -36,12 +39,13 @@ absl::Status CheckNotByTask(const ConnectorRunner* runner, std::string_view call
 
 }  // namespace
 
-ConnectorRunner::ConnectorRunner(Log& log, std::unique_ptr<Transfer> transfer,
+ConnectorRunner::ConnectorRunner(Log& log, ConnectorTask* task, std::unique_ptr<Transfer> transfer,
                                  const ConnectorOptions& options)
     : log_(log),
       clock_(log.options().clock),
       name_(options.name),
       may_stand_by_(options.standby),
+      task_(task),
       transfer_(std::move(transfer)),
       retry_backoff_(options.retry_backoff),
       worker_(clock_) {}
@@ -109,8 +113,24 @@ absl::Duration ConnectorRunner::RunStep() {
 absl::Status ConnectorRunner::OpenOrMove(absl::Duration wait, MoveResult* moved) {
   EVENTLOG_RETURN_IF_ERROR(log_.CheckUsable());
   EVENTLOG_RETURN_IF_ERROR(HoldName());
-  if (!std::exchange(is_open_, true)) EVENTLOG_RETURN_IF_ERROR(transfer_->Open(&member_));
+  if (!std::exchange(is_open_, true)) EVENTLOG_RETURN_IF_ERROR(Open());
   return transfer_->Move(wait, moved);
+}
+
+absl::Status ConnectorRunner::Open() {
+  TaskContext context = {.name = name_};
+  EVENTLOG_ASSIGN_OR_RETURN(context.lineage, LineageOf(*log_));
+  EVENTLOG_ASSIGN_OR_RETURN(context.is_adopting, IsAdopting(*log_, name_));
+  EVENTLOG_ASSIGN_OR_RETURN(context.offsets, log_->CommittedOffsets(name_));
+  std::erase_if(context.offsets,
+                [](const auto& offset) { return offset.topic == kSinkStateTopic; });
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string position, StoredPosition(&log_, name_));
+  context.has_position =
+      !position.empty() || std::any_of(context.offsets.begin(), context.offsets.end(),
+                                       [](const auto& offset) { return offset.offset > 0; });
+  task_->Initialize(context);
+  EVENTLOG_RETURN_IF_ERROR(transfer_->Open(&member_));
+  return context.is_adopting ? EndAdoption(*log_, name_) : absl::OkStatus();
 }
 
 absl::Status ConnectorRunner::HoldName() {

@@ -24,7 +24,9 @@ namespace eventlog::inline v1::internal {
 // dedicated thread runs the steps; if the log has a manual clock, CatchUp runs them instead.
 class ConnectorRunner final : public CountedConnector {
  public:
-  ConnectorRunner(Log& log, std::unique_ptr<Transfer> transfer, const ConnectorOptions& options);
+  // `transfer` owns `task`.
+  ConnectorRunner(Log& log, ConnectorTask* task, std::unique_ptr<Transfer> transfer,
+                  const ConnectorOptions& options);
   ~ConnectorRunner() override;  // requires a prior Close
   ConnectorRunner(const ConnectorRunner&) = delete;
   ConnectorRunner& operator=(const ConnectorRunner&) = delete;
@@ -47,6 +49,7 @@ class ConnectorRunner final : public CountedConnector {
   absl::Duration RunStep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_) EVENTLOG_LOCKS(mutex_);
   absl::Status OpenOrMove(absl::Duration wait, MoveResult* moved)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  absl::Status Open() ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
   // Joins the group that has the connector's name, unless this connector is still its member.
   absl::Status HoldName() ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
   absl::Duration BackoffAfter(const absl::Status& error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_)
@@ -74,6 +77,7 @@ class ConnectorRunner final : public CountedConnector {
   Consumer member_;
   const std::string name_;
   const bool may_stand_by_;
+  ConnectorTask* const task_;
   const std::unique_ptr<Transfer> transfer_;
   const absl::Duration retry_backoff_;
   Worker worker_;

@@ -5,10 +5,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "eventlog/consumer.h"
+#include "eventlog/health.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -29,6 +31,8 @@ struct MoveResult {
   std::string warning = {};             // see SourceRecords::warning and SinkTask::TakeWarning
   std::optional<Backlog> backlog = {};  // unset: unknown or unchanged
   absl::Duration retry_after = absl::ZeroDuration();  // see PutFailure
+  // The records that caused the error of Move or Trouble, if known. The runner counts their tries.
+  std::vector<FailingRecord> failing = {};
 };
 
 // Moves records between the log and an external system. One thread at a time may call the methods,

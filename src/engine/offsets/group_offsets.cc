@@ -12,6 +12,7 @@
 #include "engine/topics/topic_manager.h"
 #include "engine/topics/topic_state.h"
 #include "fmt/format.h"
+#include "format/runner_notes.h"
 #include "group/holds.h"
 #include "partition/append_wait.h"
 
@@ -130,6 +131,10 @@ absl::Status GroupOffsets::ChangeNotes(std::string_view group,
     if (change.offset != kDeletesNote) {
       value = {change.offset, -1, environment_.time->Now().wall_ms, change.metadata};
     }
+    if (value.has_value() && change.topic == kHealthNote) {
+      EVENTLOG_ASSIGN_OR_RETURN(const auto topic, OpenTopic());
+      value->leader_epoch = topic->partition(0)->leader_epoch();
+    }
     records.Add({std::string(group), change.topic, change.partition}, std::move(value));
   }
   EVENTLOG_RETURN_IF_ERROR(records.CheckSize(0, *environment_.options));
@@ -174,6 +179,8 @@ absl::Status GroupOffsets::DeleteAllOf(absl::Span<const std::string> groups, Rec
   for (const std::string& group : groups) {
     committed.push_back({group, offsets_.Committed(group)});
     committed.push_back({group, offsets_.NotesOf(group)});
+    std::erase_if(committed.back().offsets,
+                  [](const auto& note) { return note.topic == kLineageNote; });
   }
   return Delete(committed, receipt);
 }

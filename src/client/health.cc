@@ -1,0 +1,43 @@
+#include "eventlog/health.h"
+
+#include "base/own_log.h"
+#include "client/handle_access.h"
+#include "engine/call.h"
+#include "engine/offsets/runner_health.h"
+#include "eventlog/status_macros.h"
+
+namespace eventlog::inline v1 {
+
+std::string_view HealthStateName(HealthReport::State state) {
+  switch (state) {
+    case HealthReport::State::kRunning:
+      return "running";
+    case HealthReport::State::kRetrying:
+      return "retrying";
+    case HealthReport::State::kStopped:
+      return "stopped";
+    case HealthReport::State::kClosed:
+      return "closed";
+    case HealthReport::State::kLost:
+      break;
+  }
+  return "lost";
+}
+
+absl::StatusOr<std::vector<RunnerHealth>> DescribeHealth(const Log& log) {
+  EVENTLOG_RETURN_IF_ERROR(internal::CheckIsOwnLog(log, "DescribeHealth"));
+  internal::Engine* const engine = internal::HandleAccess::State(log).get();
+  const internal::ReadingCall call(engine);
+  EVENTLOG_RETURN_IF_ERROR(call.status());
+  return internal::LoadHealth(engine);
+}
+
+absl::Status ReportHealth(Log& log, const HealthReport& report) {
+  EVENTLOG_RETURN_IF_ERROR(internal::CheckIsOwnLog(log, "ReportHealth"));
+  internal::Engine* const engine = internal::HandleAccess::State(log).get();
+  const internal::Call call(engine);
+  EVENTLOG_RETURN_IF_ERROR(call.status());
+  return internal::StoreHealth(engine, report);
+}
+
+}  // namespace eventlog::inline v1

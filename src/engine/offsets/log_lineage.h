@@ -1,0 +1,34 @@
+// The note that stores a log's lineage (see format/runner_notes.h). The lineage is the ID of the
+// log that first stored the note, so a backup of that log from before the note has it too.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "engine/engine.h"
+#include "format/runner_notes.h"
+
+namespace eventlog::inline v1::internal {
+
+// The caller of these functions must hold a Call (see call.h).
+
+inline std::optional<std::string> StoredLineage(Engine* engine) {
+  const auto note =
+      engine->offsets()->Committed({std::string(kLineageGroup), std::string(kLineageNote), 0});
+  return note.has_value() ? std::optional(note->metadata) : std::nullopt;
+}
+
+// Stores the note unless it exists. Fails like a write.
+inline absl::Status StoreLineage(Engine* engine) {
+  return engine->Mutate([&](auto& mutations) {
+    // A replica that is writable has applied the notes of all earlier leaders.
+    absl::Status writable = mutations.CheckWritable();
+    if (!writable.ok() || StoredLineage(engine).has_value()) return writable;
+    const TopicPartitionOffset note = {.topic = std::string(kLineageNote),
+                                       .metadata = engine->log_id().ToBase64()};
+    return mutations.ChangeNotes(kLineageGroup, {&note, 1});
+  });
+}
+
+}  // namespace eventlog::inline v1::internal

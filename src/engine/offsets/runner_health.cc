@@ -1,0 +1,175 @@
+#include "engine/offsets/runner_health.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/error.h"
+#include "base/utf8.h"
+#include "engine/engine.h"
+#include "engine/topics/topic_state.h"
+#include "format/runner_notes.h"
+#include "group/holds.h"
+#include "io/directory_lock.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+using RunnerState = HealthReport::State;
+
+constexpr std::size_t kMaxReportTextBytes = 1'000;
+constexpr std::size_t kMaxFailingRecords = 20;
+// A message may contain a time or an ID, and so differ at every retry.
+constexpr int64_t kReportRewriteMs = 10'000;
+
+// Returns the first line as valid UTF-8 without control characters, and truncates it.
+std::string ReportText(std::string_view text) {
+  text = text.substr(0, text.find_first_of("\r\n"));
+  std::string line;
+  for (std::size_t at = 0; at < text.size();) {
+    const std::size_t bytes = Utf8CharBytes(text, at);
+    const bool is_valid = bytes > 0 && static_cast<uint8_t>(text[at]) >= ' ';
+    const std::string_view letter = is_valid ? text.substr(at, bytes) : "?";
+    if (line.size() + letter.size() > kMaxReportTextBytes) break;
+    line += letter;
+    at += letter.size();
+  }
+  return line;
+}
+
+HealthReport Bounded(const HealthReport& report) {
+  HealthReport bounded = {.kind = ReportText(report.kind),
+                          .state = report.state,
+                          .error = ReportText(report.error),
+                          .reason = ReportText(report.reason)};
+  for (const FailingRecord& record : report.records) {
+    if (bounded.records.size() == kMaxFailingRecords) break;
+    bounded.records.push_back(record);
+    bounded.records.back().topic = ReportText(record.topic);
+  }
+  return bounded;
+}
+
+HealthReport WithoutDetails(HealthReport report) {
+  report.error.clear();
+  for (FailingRecord& record : report.records) record.tries = 0;
+  return report;
+}
+
+// Whether the note was written since the last open, failover or change of the leader.
+bool IsOfThisEpoch(Engine* engine, const OffsetCommitValue& note) {
+  const auto topic = engine->topics().Find(kConsumerOffsetsTopic);
+  return topic.ok() && note.leader_epoch >= (*topic)->partition(0)->leader_epoch();
+}
+
+// Returns the note that replaces the stored one, or nullopt if that may stay.
+std::optional<HealthNote> NextNote(Engine* engine, const HealthReport& report) {
+  const int64_t now_ms = absl::ToUnixMillis(engine->clock()->Now());
+  HealthNote next = {Bounded(report), now_ms};
+  const auto value = engine->offsets()->Committed({report.name, std::string(kHealthNote), 0});
+  if (!value.has_value()) return next;
+  const absl::StatusOr<HealthNote> stored = DecodeHealthNote(value->metadata);
+  if (!stored.ok()) return next;
+  if (report.state == RunnerState::kClosed) {
+    next.report = stored->report;
+    next.report.state = RunnerState::kClosed;
+  }
+  if (stored->report.state != report.state) return next;
+  next.since_ms = stored->since_ms;
+  if (!IsOfThisEpoch(engine, *value)) return next;
+  const bool is_recent = now_ms >= value->commit_ms && now_ms - value->commit_ms < kReportRewriteMs;
+  const bool may_stay = next == *stored || (is_recent && WithoutDetails(next.report) ==
+                                                             WithoutDetails(stored->report));
+  return may_stay ? std::nullopt : std::optional(next);
+}
+
+// Only the process that writes the log knows the members of a group. Other roles can tell only that
+// this process has been replaced or has exited.
+absl::StatusOr<bool> HasRunner(Engine* engine, const CommittedOffset& note, RunnerState state) {
+  const Role role = engine->role().get();
+  if (role == Role::kWriter || role == Role::kGuest) {
+    const auto group =
+        engine->Mutate([&](auto& mutations) { return mutations.DescribeGroup(note.key.group); });
+    if (absl::IsNotFound(group.status())) return false;
+    EVENTLOG_RETURN_IF_ERROR(group.status());
+    return !group->members.empty();
+  }
+  const bool has_left = state == RunnerState::kClosed || state == RunnerState::kLost;
+  if (has_left || !IsOfThisEpoch(engine, note.value)) return false;
+  if (role == Role::kFollower) return true;
+  const auto holder = FindPosixLockHolder(engine->options().directory);
+  return !holder.ok() || holder->has_value();
+}
+
+// Counts the partitions in which the group has an offset, and those of the topics that it holds.
+// Returns nullopt if there are none.
+std::optional<int64_t> LagOfRunner(Engine* engine, const Holds& holds, const std::string& group) {
+  std::optional<int64_t> lag;
+  const TopicConfig without_named_groups;
+  for (const auto& [name, topic] : engine->topics().all()) {
+    if (IsReservedTopic(name)) continue;
+    const std::vector<Holder> holders = holds.Of({name, topic->id(), &without_named_groups});
+    const bool is_held = std::any_of(holders.begin(), holders.end(),
+                                     [&](const Holder& holder) { return holder.group == group; });
+    int32_t number = 0;
+    for (const auto& partition : topic->partitions()) {
+      const auto committed = engine->offsets()->Committed({group, name, number++});
+      if (!committed.has_value() && !is_held) continue;
+      const Watermarks ends = partition->watermarks();
+      const int64_t next = std::max(committed ? committed->offset : 0, ends.log_start_offset);
+      lag = lag.value_or(0) + std::max<int64_t>(ends.high_watermark - next, 0);
+    }
+  }
+  return lag;
+}
+
+// Corrects the stored report by whether a process runs the runner now.
+void Judge(bool has_runner, RunnerHealth* health) {
+  HealthReport& report = health->report;
+  const bool claims_runner =
+      report.state == RunnerState::kRunning || report.state == RunnerState::kRetrying;
+  if (has_runner && !claims_runner && report.state != RunnerState::kStopped) {
+    report = {report.name, report.kind};  // it has started, and has not reported yet
+  }
+  if (!has_runner && claims_runner) report.state = RunnerState::kLost;
+  const bool is_source = report.kind == "outbox" || report.kind == "source";
+  if (!is_source && !health->lag.has_value()) health->lag = 0;
+  if (report.state == RunnerState::kRunning) return;
+  health->is_stuck = has_runner || report.state == RunnerState::kStopped ||
+                     (is_source ? report.state != RunnerState::kClosed : health->lag > 0);
+}
+
+}  // namespace
+
+absl::Status StoreHealth(Engine* engine, const HealthReport& report) {
+  EVENTLOG_RETURN_IF_ERROR(CheckGroupName(report.name));
+  if (engine->role().get() == Role::kReader) return absl::OkStatus();
+  if (!NextNote(engine, report).has_value()) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(engine->Refresh());  // a guest may not have read its last report yet
+  const std::optional<HealthNote> note = NextNote(engine, report);
+  if (!note.has_value()) return absl::OkStatus();
+  const TopicPartitionOffset change = {.topic = std::string(kHealthNote),
+                                       .metadata = EncodeHealthNote(*note)};
+  EVENTLOG_RETURN_IF_ERROR(engine->Mutate([&](auto& mutations) {
+    return mutations.ChangeNotes(report.name, {&change, 1});
+  }));
+  return engine->Refresh();
+}
+
+absl::StatusOr<std::vector<RunnerHealth>> LoadHealth(Engine* engine) {
+  std::vector<RunnerHealth> all;
+  const Holds holds(engine->offsets(), engine->shares());
+  for (const CommittedOffset& note : engine->offsets()->Notes()) {
+    if (note.key.topic != kHealthNote) continue;
+    EVENTLOG_ASSIGN_OR_RETURN(HealthNote stored, DecodeHealthNote(note.value.metadata));
+    EVENTLOG_ASSIGN_OR_RETURN(const bool has_runner, HasRunner(engine, note, stored.report.state));
+    stored.report.name = note.key.group;
+    all.push_back({std::move(stored.report), absl::FromUnixMillis(stored.since_ms),
+                   LagOfRunner(engine, holds, note.key.group)});
+    Judge(has_runner, &all.back());
+  }
+  return all;
+}
+
+}  // namespace eventlog::inline v1::internal
