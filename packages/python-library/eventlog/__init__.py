@@ -29,10 +29,11 @@ from eventlog._api.queue import Queue
 from eventlog._base.arguments import Bytes, Durability, Headers, Place, Value
 from eventlog._base.errors import Closed, Conflict, Error, NoResult, Reason, Reject, TimeLimitExceeded
 from eventlog._base.time import Duration
-from eventlog._connect.database import Database
+from eventlog._connect.health import FailingRecord, Health
 from eventlog._connect.inbox import Inbox
 from eventlog._connect.outbox import Backlog, Outbox
 from eventlog._core import DELETE, Record
+from eventlog._database.opening import Database
 from eventlog._events.aggregates import Aggregates
 from eventlog._events.event import CommandResult, Commit, Erasure, Filter, RawEvent, Recorded, event
 from eventlog._events.projection import Projection
@@ -68,8 +69,10 @@ __all__ = [
     "Erasure",
     "Error",
     "EventStore",
+    "FailingRecord",
     "Filter",
     "Headers",
+    "Health",
     "Hook",
     "Inbox",
     "Job",
@@ -108,5 +111,6 @@ for _kind in (
     Reject, Task, TimeLimitExceeded, Topic, TrackedTask, Write,
     Aggregates, CommandResult, Commit, Erasure, EventStore, Filter, Projection, RawEvent, Recorded, Subscription,
     Transaction,
+    FailingRecord, Health,
 ):  # fmt: skip
     _kind.__module__ = __name__

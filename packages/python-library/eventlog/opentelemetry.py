@@ -1,7 +1,7 @@
-"""Propagates OpenTelemetry context through appends, the outbox and jobs. Needs the package opentelemetry-api."""
+"""Propagates OpenTelemetry context through appends, outboxes, inboxes and jobs. Needs opentelemetry-api."""
 
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager
 
 from eventlog import Record, __version__
 from eventlog._base import tracing
@@ -19,8 +19,8 @@ __all__ = ["context_of", "instrument", "uninstrument"]
 def instrument() -> None:
     """From now on, records and jobs carry the current context in their headers, and each try of a job is a span.
 
-    It applies to all logs of the process and of its forked children. `Topic.extend` has no headers. A header that the
-    application sets itself is not replaced.
+    So is each call of an inbox's handler. It applies to all logs of the process and of its forked children. A header
+    that the application sets itself is not replaced.
     """
     tracing.tracers[:] = [_Tracer()]
 
@@ -47,22 +47,38 @@ class _Tracer:
     @contextmanager
     def processing(self, job: Record, task: str | None) -> Iterator[None]:
         attributes: dict[str, str | int] = {
-            "messaging.system": "eventlog",
-            "messaging.operation.type": "process",
             "messaging.destination.name": job.topic,
             "messaging.destination.partition.id": str(job.partition),
             "eventlog.offset": job.offset,
         }
         token = attach(context_of(job))  # for the baggage
         try:
-            name = f"process {task or job.topic}"
-            with self._tracer.start_as_current_span(name, kind=trace.SpanKind.CONSUMER, attributes=attributes) as span:
-                try:
-                    yield
-                except BaseException as error:
-                    if not isinstance(error, Exception):  # such as a time limit, which the span would ignore
-                        span.record_exception(error)
-                        span.set_status(trace.StatusCode.ERROR, type(error).__name__)
-                    raise
+            with self._span(task or job.topic, attributes, []):
+                yield
         finally:
             detach(token)
+
+    def processing_page(self, name: str, records: Sequence[Record]) -> AbstractContextManager[None]:
+        origins = (trace.get_current_span(context_of(record)).get_span_context() for record in records)
+        links = [trace.Link(origin) for origin in origins if origin.is_valid]
+        return self._span(name, {"messaging.batch.message_count": len(records)}, links)
+
+    @contextmanager
+    def _span(self, name: str, attributes: dict[str, str | int], links: list[trace.Link]) -> Iterator[None]:
+        common = {
+            "messaging.system": "eventlog",
+            "messaging.operation.name": "process",
+            "messaging.operation.type": "process",
+        }
+        with self._tracer.start_as_current_span(
+            f"process {name}", kind=trace.SpanKind.CONSUMER, attributes=common | attributes, links=links
+        ) as span:
+            try:
+                yield
+            except BaseException as error:
+                kind = type(error)
+                span.set_attribute("error.type", f"{kind.__module__}.{kind.__qualname__}".removeprefix("builtins."))
+                if not isinstance(error, Exception):  # such as a time limit, which the span would ignore
+                    span.record_exception(error)
+                    span.set_status(trace.StatusCode.ERROR, kind.__name__)
+                raise

@@ -89,6 +89,20 @@ class Reader {
     });
   }
 
+  // Rewinds a partition, and reads nothing from it until Unpause.
+  void PauseAt(const std::string& topic, int32_t index, int64_t offset) {
+    const TopicPartition partition = {topic, index};
+    Run([&]() -> absl::Status {
+      EVENTLOG_RETURN_IF_ERROR(consumer_.Pause({&partition, 1}));
+      return consumer_.Seek(partition, OffsetSpec::At(offset));
+    });
+  }
+
+  void Unpause(const std::string& topic, int32_t index) {
+    const TopicPartition partition = {topic, index};
+    Run([&] { return consumer_.Resume({&partition, 1}); });
+  }
+
   std::vector<TopicPartitionOffset> Positions() {
     return Run([&]() -> absl::StatusOr<std::vector<TopicPartitionOffset>> {
       std::vector<TopicPartitionOffset> positions;
@@ -182,6 +196,8 @@ void BindConsumer(nb::module_& module) {
           nb::keep_alive<0, 1>())
       .def("positions", &Reader::Positions)
       .def("resume", &Reader::Resume)
+      .def("pause_at", &Reader::PauseAt)
+      .def("unpause", &Reader::Unpause)
       .def("poll", &Reader::Poll)
       .def("commit", &Reader::Commit)
       .def("commit_positions", &Reader::CommitPositions)

@@ -26,10 +26,12 @@ from eventlog._base.arguments import (
 from eventlog._base.errors import Error
 from eventlog._base.event_loop import shared_loop
 from eventlog._base.time import Duration, to_backoff, to_millis, to_seconds, to_timeout
-from eventlog._connect.database import Database, open_database
+from eventlog._connect.health import Health, read_health
 from eventlog._connect.inbox import Inbox
+from eventlog._connect.inbox_sink import Settings
 from eventlog._connect.outbox import Outbox
 from eventlog._core import Record
+from eventlog._database.opening import Database, open_database
 from eventlog._events.store import EventStore
 from eventlog._events.store_state import StoreState
 from eventlog._jobs.outcomes import Outcomes
@@ -285,19 +287,34 @@ class Log:
         self._check_keeps_groups()
         return Outbox(self._state, open_database(database), name, table)
 
-    def inbox(self, name: str, *topics: str, database: Database, apply: Callable[[Any, Record], object]) -> Inbox:
+    def inbox(
+        self,
+        name: str,
+        *topics: str,
+        database: Database,
+        apply: Callable[[Any, Record], object] | None = None,
+        apply_page: Callable[[Any, list[Record]], object] | None = None,
+        tries: int | None = None,
+    ) -> Inbox:
         """Starts a thread that applies each record of the topics to an SQLite or PostgreSQL database exactly once.
 
-        It calls `apply(transaction, record)`, and stores its offsets under `name` in the same transaction. That is a
-        `Session` for SQLAlchemy, and otherwise a connection. After an exception the record is retried, except that
-        `Reject` moves it to the topic `<name>.dead-letters`. `database`, and several processes, are as for `outbox`.
+        It calls `apply(transaction, record)` or `apply_page(transaction, records)`, which may be `async def`, and
+        stores its offsets under `name` in the same transaction. That is a session for SQLAlchemy, and otherwise a
+        connection. A failing record is retried, and holds back only its partition. It moves to the topic
+        `<name>.dead-letters` after `Reject`, or after `tries` attempts in one process. A failing page is split until
+        the record is found. `database`, and several processes, are as for `outbox`.
         """
-        import inspect
-
-        if not callable(apply) or inspect.iscoroutinefunction(apply):
-            raise TypeError(f"apply must be a function that is not `async def`, not {apply!r}")
+        if not callable(handler := apply or apply_page) or (apply and apply_page):
+            raise TypeError("pass a function as either apply or apply_page")
+        if tries is not None:
+            check_number(tries, "tries", 1, _MAX_TRIES)
         self._check_keeps_groups()
-        return Inbox(self._state, open_database(database), name, check_topics(topics), apply)
+        settings = Settings(name, check_topics(topics), handler, apply is None, tries)
+        return Inbox(self._state, open_database(database, is_test=self._state.is_in_memory), settings)
+
+    def health(self) -> dict[str, Health]:
+        """Returns the state of every relay, inbox, view and connector by name, whichever process runs it."""
+        return read_health(self._state)
 
     def committed(self, group: str) -> dict[tuple[str, int], int]:
         """Returns the offset of the next record that the group will read, by topic and partition."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import AbstractContextManager, nullcontext
 from typing import Protocol
 
@@ -14,6 +15,7 @@ class Tracer(Protocol):
         """Returns the headers that identify the current context."""
 
     def processing(self, job: Record, task: str | None) -> AbstractContextManager[object]: ...
+    def processing_page(self, name: str, records: Sequence[Record]) -> AbstractContextManager[object]: ...
 
 
 tracers: list[Tracer] = []  # at most one; the hot paths only test whether it is empty
@@ -29,4 +31,10 @@ def traced(headers: Headers | None) -> Headers | None:
 def processing(job: Record, task: str | None) -> AbstractContextManager[object]:
     for tracer in tracers:
         return tracer.processing(job, task)
+    return nullcontext()
+
+
+def processing_page(name: str, records: Sequence[Record]) -> AbstractContextManager[object]:
+    for tracer in tracers:
+        return tracer.processing_page(name, records)
     return nullcontext()

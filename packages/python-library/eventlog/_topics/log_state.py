@@ -17,7 +17,13 @@ class LogState:
         self.queues: dict[tuple[str, str], object] = {}  # keeps their registries alive, by topic and group
         # Each takes a topic and a key, and returns such a job if it is on its way to the log.
         self.pending_jobs: list[Callable[[str, str], _core.Record | None]] = []
+        # By name, each applies what is waiting for a database in memory, which only the application's thread can use.
+        self.foreground_work: dict[str, Callable[[], None]] = {}
         weakref.finalize(self, sessions.abandon).atexit = False
+
+    @property
+    def is_in_memory(self) -> bool:
+        return not isinstance(self.identity, bytes)
 
     @property
     def session(self) -> Session:

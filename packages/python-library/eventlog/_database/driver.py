@@ -1,0 +1,48 @@
+"""The interface through which relays, inboxes and views reach a database."""
+
+from abc import ABC, abstractmethod
+from contextlib import closing
+from typing import Any, TypeVar
+
+from eventlog._database.kinds import Dialect
+from eventlog._database.link import Link
+from eventlog._database.statements import Steps, arun, run
+from eventlog._database.watchdog import within_deadline
+
+_T = TypeVar("_T")
+
+
+class Driver(ABC):
+    """Opens connections to one database. Thread-safe."""
+
+    dialect: Dialect
+    has_migrations = False  # if so, they create the outbox table
+    _engine: Any = None  # of SQLAlchemy
+
+    @property
+    def is_shared(self) -> bool:
+        """Whether the database is in memory, and is used through the application's connection, on its thread."""
+        return False
+
+    def connect(self) -> Link:
+        """Returns a new connection, which belongs to no pool, for eventlog's statements and for handlers."""
+        if self.dialect == "sqlite":
+            return self._connect()
+        link = within_deadline(self._connect, Link.close)
+        link.watch(self.connect)
+        return link
+
+    def run(self, transaction: Any, steps: Steps[_T]) -> _T:
+        """Runs statements in the application's transaction."""
+        return run(transaction, steps, self._engine)
+
+    async def arun(self, transaction: Any, steps: Steps[_T]) -> _T:
+        return await arun(transaction, steps, self._engine)
+
+    def query(self, steps: Steps[_T]) -> _T:
+        """Runs statements on a new connection. With Django, they see the calling thread's open transaction."""
+        with closing(self.connect()) as link, link.transaction():
+            return link.run(steps)
+
+    @abstractmethod
+    def _connect(self) -> Link: ...

@@ -1,0 +1,244 @@
+"""A connection on which eventlog runs its own transactions, whatever the driver."""
+
+from abc import ABC, abstractmethod
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import AbstractContextManager, closing, contextmanager, nullcontext
+from functools import partial
+from typing import Any, TypeVar
+
+from eventlog._base.errors import Error
+from eventlog._base.waiting import wait
+from eventlog._database.kinds import Dialect, is_instance, kind_of
+from eventlog._database.own_loop import OwnLoop
+from eventlog._database.statements import Rows, Statement, Steps, drive
+from eventlog._database.watchdog import Watchdog
+
+_T = TypeVar("_T")
+
+ENDS_TRANSACTION = "eventlog ends this transaction: do not commit it or roll it back"
+
+_SQLITE_OK, _SQLITE_DENY, _SQLITE_TRANSACTION = 0, 1, 22
+_POSTGRES_IDLE = 0
+
+# A pooler may run each transaction in another session. If this machine dies, the keepalives release its locks.
+_START = """SELECT pg_backend_pid(), CAST(extract(epoch FROM pg_postmaster_start_time()) AS text),
+    set_config('tcp_keepalives_idle', '10', true), set_config('tcp_keepalives_interval', '5', true),
+    set_config('tcp_keepalives_count', '4', true)"""
+
+# A session that is idle although this side waits for it has lost a request or a response.
+_HAS_SESSION = """SELECT 1 FROM pg_stat_get_activity(CAST(:pid AS int))
+    WHERE CAST(extract(epoch FROM pg_postmaster_start_time()) AS text) = :started
+      AND (CAST(:may_idle AS bool) OR (state LIKE 'idle%' AND state_change < now() - interval '15 s') IS NOT TRUE)"""
+
+# PostgreSQL evaluates a cursor WITH HOLD at the commit, so no commit succeeds until this one is closed.
+_GUARD = f"DECLARE eventlog_guard CURSOR WITH HOLD FOR SELECT CAST(concat('{ENDS_TRANSACTION}') AS int)"
+
+
+class FatalError(Error):
+    """A retry could repeat effects."""
+
+
+class HandlerError(Exception):
+    """A handler has failed, or the database has rejected its changes. The connection is still usable."""
+
+    def __init__(self, error: Exception) -> None:
+        self.error = error
+        self.index: int | None = None  # of the item, if the caller knows it
+
+
+class Link(ABC):
+    """Used by one thread at a time. It keeps no state in a PostgreSQL session, which a pooler may share."""
+
+    def __init__(self, raw: Any, loop: OwnLoop) -> None:
+        self.dialect: Dialect = "sqlite" if hasattr(raw, "in_transaction") else "postgres"
+        self._raw = raw  # the driver's connection
+        self._loop = loop
+        self._watchdog: Watchdog | None = None
+        self._session: dict[str, object] | None = None  # of the open transaction
+        self._is_active = False  # inside `transaction` or `begin`
+        self._has_called = False  # a handler has run in the open transaction
+        self._is_borrowed = False
+
+    def watch(self, connect: "Callable[[], Link]") -> None:
+        """Makes calls fail if the server vanishes. Only for a connection of PostgreSQL that is not borrowed."""
+        self._connect = connect
+        self._watchdog = Watchdog(self._fileno())
+
+    def borrow(self) -> None:
+        """Declares that the connection is the application's, so `close` leaves it open."""
+        self._is_borrowed = True
+
+    def execute(self, sql: str, **parameters: object) -> Rows:
+        """Runs a statement (see statements.py) in the open transaction, or in one of its own."""
+        return self._run(Statement(sql, parameters))
+
+    def run(self, steps: Steps[_T]) -> _T:
+        """Runs statements as `execute` does."""
+        return drive(steps, self._run)
+
+    @contextmanager
+    def transaction(self, *, writes: bool = False) -> Iterator[None]:
+        """A transaction for eventlog's statements: READ COMMITTED in PostgreSQL. `writes` takes SQLite's write lock."""
+        with self._opened(writes, "SET TRANSACTION ISOLATION LEVEL READ COMMITTED"):
+            yield
+
+    @contextmanager
+    def begin(self) -> Iterator[None]:
+        """A transaction for `call`, which only the end of this block can commit.
+
+        Raises `HandlerError` for every error of the database that follows a call, also at the commit.
+        """
+        try:
+            with self._opened(True, _GUARD), self._guarded(), self._handing_over() as self._handle:
+                yield
+        except HandlerError:
+            self.execute("SELECT 1")  # raises if the cause was a broken connection
+            raise
+
+    def call(
+        self, handler: Callable[..., object], *arguments: object, span: AbstractContextManager[object] | None = None
+    ) -> None:
+        """Calls a handler, which may be `async def`, with the transaction of `begin` and the arguments."""
+        self._has_called = True
+        with self._watching(may_idle=True), self._blaming_handlers(), span or nullcontext():
+            self._call(handler, arguments)
+            self._flush()
+            if not self.is_open():
+                raise FatalError(f"a handler has ended its transaction, but {ENDS_TRANSACTION}")
+
+    def is_open(self) -> bool:
+        """Returns whether the connection is in a transaction."""
+        if self.dialect == "sqlite":
+            return bool(self._raw.in_transaction)
+        if hasattr(self._raw, "is_in_transaction"):
+            return bool(self._raw.is_in_transaction())
+        return bool(self._raw.info.transaction_status != _POSTGRES_IDLE)
+
+    def listen(self, channel: str) -> bool:
+        """Makes PostgreSQL's notifications end `wait`. Returns False, and does nothing, behind a pooler."""
+        kind = kind_of(self._raw)
+        with self.transaction():
+            own = self._raw.get_server_pid() if kind == "asyncpg" else self._raw.info.backend_pid
+            if self._session is None or self._session["pid"] != own:
+                return False
+            if hasattr(self._raw, "add_notify_handler"):  # psycopg 3 would collect the notifications
+                self._raw.add_notify_handler(lambda notification: None)
+            self.execute(f"LISTEN {channel}")
+            return True
+
+    def wait(self, wake: int, deadline: float) -> bool:
+        """Returns whether PostgreSQL has sent something, or `wake` is readable, by the `monotonic` deadline."""
+        if kind_of(self._raw) == "psycopg2":
+            self._raw.notifies.clear()
+        return wait([wake, self._fileno()], deadline)
+
+    def close(self) -> None:
+        try:
+            with self._watching():
+                self._close()
+        finally:
+            if self._watchdog is not None:
+                self._watchdog.close()
+            self._loop.close()
+
+    @abstractmethod
+    def _execute(self, step: Statement) -> Rows: ...
+
+    @abstractmethod
+    def _transaction(self, writes: bool) -> AbstractContextManager[object]:
+        """Commits, or rolls back after an exception."""
+
+    @abstractmethod
+    def _close(self) -> None: ...
+
+    def _handing_over(self) -> AbstractContextManager[Any]:
+        """Returns the object that handlers receive."""
+        return nullcontext(self._raw)
+
+    def _call(self, handler: Callable[..., object], arguments: tuple[object, ...]) -> None:
+        if isinstance(result := handler(self._handle, *arguments), Awaitable):
+            self._loop.run(result)
+        elif hasattr(self._handle, "__aenter__") or is_instance(self._handle, "asyncpg", "Connection"):
+            raise TypeError(f"with an asynchronous database, the handler must be `async def`, not {handler!r}")
+
+    def _flush(self) -> None:  # noqa: B027
+        """Sends the changes that an ORM has buffered, and raises if it has abandoned the transaction."""
+
+    def _denies(self, operation: str | None) -> bool:
+        """Returns whether SQLite rejects a handler's BEGIN, COMMIT or ROLLBACK."""
+        return True
+
+    def _run(self, step: Statement) -> Rows:
+        if self._is_active:
+            with self._watching(), self._blaming_handlers() if self._has_called else nullcontext():
+                return self._execute(step)
+        with self.transaction():
+            return self._run(step)
+
+    @contextmanager
+    def _opened(self, writes: bool, first_in_postgres: str) -> Iterator[None]:
+        if self._is_borrowed and self.is_open():
+            raise RuntimeError("the connection has an open transaction: commit it or roll it back first")
+        transaction = self._transaction(writes)
+        try:
+            with self._watching():
+                transaction.__enter__()
+            self._is_active = True
+            try:
+                if self.dialect == "postgres":
+                    self.execute(first_in_postgres)
+                    pid, started, *_ = self.execute(_START)[0]
+                    self._session = {"pid": pid, "started": started}
+                yield
+            except BaseException as error:
+                with self._watching():
+                    transaction.__exit__(type(error), error, error.__traceback__)
+                raise
+            with self._watching(may_idle=True), self._blaming_handlers() if self._has_called else nullcontext():
+                transaction.__exit__(None, None, None)
+        finally:
+            self._session, self._is_active, self._has_called = None, False, False
+
+    @contextmanager
+    def _guarded(self) -> Iterator[None]:
+        if self.dialect == "postgres":
+            yield
+            self.execute("CLOSE eventlog_guard")
+            return
+        self._authorize(
+            lambda kind, name, *_: _SQLITE_DENY if kind == _SQLITE_TRANSACTION and self._denies(name) else _SQLITE_OK
+        )
+        try:
+            yield
+        finally:
+            self._authorize(None)
+
+    def _authorize(self, authorizer: Callable[..., int] | None) -> None:
+        if isinstance(result := self._raw.set_authorizer(authorizer), Awaitable):  # of aiosqlite
+            self._loop.run(result)
+
+    @contextmanager
+    def _blaming_handlers(self) -> Iterator[None]:
+        try:
+            yield
+        except FatalError:
+            raise
+        except Exception as error:
+            if "not authorized" in str(error):
+                error.add_note(ENDS_TRANSACTION)
+            raise HandlerError(error) from None
+
+    def _watching(self, *, may_idle: bool = False) -> AbstractContextManager[None]:
+        if self._watchdog is None:
+            return nullcontext()
+        session = self._session
+        return self._watchdog.watching(None if session is None else partial(self._has_session, session, may_idle))
+
+    def _has_session(self, session: dict[str, object], may_idle: bool) -> bool:
+        with closing(self._connect()) as other:
+            return bool(other.execute(_HAS_SESSION, may_idle=may_idle, **session))
+
+    def _fileno(self) -> int:
+        if kind_of(self._raw) == "asyncpg":  # it has no public way
+            return int(self._raw._transport.get_extra_info("socket").fileno())  # noqa: SLF001
+        return int(self._raw.fileno())

@@ -1,0 +1,37 @@
+"""Lets synchronous code call asynchronous drivers and handlers."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable
+from typing import TYPE_CHECKING, TypeVar
+
+from eventlog._base.waiting import in_event_loop
+
+if TYPE_CHECKING:
+    from asyncio import AbstractEventLoop
+
+_T = TypeVar("_T")
+
+
+class OwnLoop:
+    """An event loop that runs only during `run`. One thread at a time may use it."""
+
+    def __init__(self) -> None:
+        self._loop: AbstractEventLoop | None = None
+
+    def run(self, awaitable: Awaitable[_T]) -> _T:
+        import asyncio
+        from concurrent.futures import ThreadPoolExecutor
+
+        if self._loop is None:
+            self._loop = asyncio.SelectorEventLoop()  # psycopg rejects the default loop of Windows
+        if not in_event_loop():
+            return self._loop.run_until_complete(awaitable)
+        with ThreadPoolExecutor(1) as thread:  # a thread cannot run two loops
+            return thread.submit(self._loop.run_until_complete, awaitable).result()
+
+    def close(self) -> None:
+        if self._loop is not None:
+            self.run(self._loop.shutdown_asyncgens())  # also lets closed transports release their sockets
+            self._loop.close()
+            self._loop = None
