@@ -114,12 +114,12 @@ Connector::Connector() = default;
 
 Connector::~Connector() {
   if (runner_ == nullptr) return;
-  if (runner_->MustLeak()) {
+  if (runner_->supervisor()->MustLeak()) {
     static_cast<void>(runner_.release());
     return;
   }
   const internal::NoCancellation no_cancellation;
-  static_cast<void>(runner_->Close());
+  static_cast<void>(runner_->supervisor()->Close());
   runner_.reset();
 }
 
@@ -136,10 +136,12 @@ ConnectorDescription Connector::Describe() const {
 }
 
 absl::Status Connector::CatchUp(absl::Duration timeout) {
-  if (runner_ != nullptr) return runner_->CatchUp(timeout);
+  if (runner_ != nullptr) return runner_->supervisor()->CatchUp(timeout);
   return internal::MakeError(ErrorReason::kClosed, "the connector is closed");
 }
 
-absl::Status Connector::Close() { return runner_ == nullptr ? absl::OkStatus() : runner_->Close(); }
+absl::Status Connector::Close() {
+  return runner_ == nullptr ? absl::OkStatus() : runner_->supervisor()->Close();
+}
 
 }  // namespace eventlog::inline v1

@@ -28,6 +28,7 @@ BackupRunner::BackupRunner(const ContinuousBackupOptions& options)
       shipper_(options),
       worker_(options.clock),
       maintenance_worker_(options.clock),
+      backoff_(kMinBackoff, kMaxBackoff),
       description_{.state = State::kBehind} {}
 
 absl::Status BackupRunner::Start() {
@@ -76,11 +77,10 @@ void BackupRunner::Ship() {
   PublishPoint(is_done.status());
   maintenance_worker_.Ask();
   if (!is_done.ok()) {
-    backoff_ = std::clamp(2 * backoff_, kMinBackoff, kMaxBackoff);
-    next_point_ = options_.clock->Monotonic() + backoff_;
+    next_point_ = options_.clock->Monotonic() + backoff_.Next();
     return;
   }
-  backoff_ = absl::ZeroDuration();
+  backoff_.Reset();
   // A base may describe a cut that is older than the request, or than this call.
   const CutTime& complete = shipper_.report().complete;
   const bool is_complete = *is_done && complete.number > cuts_at_request_;

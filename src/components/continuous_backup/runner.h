@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "base/backoff.h"
 #include "base/fork_guard.h"
 #include "base/mutex.h"
 #include "base/worker.h"
@@ -52,7 +53,7 @@ class BackupRunner {
 
   Mutex turn_mutex_;  // held during Shipper::Ship; acquired before mutex_
   absl::Duration next_point_ ABSL_GUARDED_BY(turn_mutex_) = -absl::InfiniteDuration();
-  absl::Duration backoff_ ABSL_GUARDED_BY(turn_mutex_);
+  RetryBackoff backoff_ ABSL_GUARDED_BY(turn_mutex_);
   int64_t cuts_at_request_ ABSL_GUARDED_BY(turn_mutex_) = 0;  // see Shipper::Report::cuts
   bool is_caught_up_ ABSL_GUARDED_BY(turn_mutex_) = false;    // with that request
   std::string shipper_warning_ ABSL_GUARDED_BY(turn_mutex_);

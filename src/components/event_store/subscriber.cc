@@ -33,7 +33,7 @@ absl::Status AwaitCheckpoint(Store* store, std::string_view name, int64_t positi
   EVENTLOG_RETURN_IF_ERROR(CheckName("the name of the subscription", name));
   EVENTLOG_ASSIGN_OR_RETURN(const StoreView view, store->View());
   EVENTLOG_RETURN_IF_ERROR(view.CheckKept("the position to wait for", position));
-  Clock* const clock = store->clock();
+  Clock* const clock = Clock::System();  // the subscription's thread needs real time
   for (const absl::Duration start = clock->Monotonic();;) {
     const absl::Duration waited = clock->Monotonic() - start;
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t checkpoint, CommittedCheckpoint(store, name));
@@ -48,12 +48,8 @@ absl::Status AwaitCheckpoint(Store* store, std::string_view name, int64_t positi
       return internal::WithActualOffset(internal::MakeError(ErrorReason::kTimedOut, message),
                                         checkpoint);
     }
-    if (clock->IsManual() && timeout != absl::InfiniteDuration()) {
-      clock->AdvanceTo(start + timeout);
-    } else {
-      internal::UncancellableSleep(
-          std::min(std::clamp(waited / 8, kShortestPause, kLongestPause), timeout - waited));
-    }
+    internal::UncancellableSleep(
+        std::min(std::clamp(waited / 8, kShortestPause, kLongestPause), timeout - waited));
     // Without a background thread, a read-only log sees new commits only through this call.
     if (store->log().options().open_mode == OpenMode::kReadOnly) {
       EVENTLOG_RETURN_IF_ERROR(store->log().RunMaintenance());

@@ -27,6 +27,7 @@ class Subscriber {
   absl::StatusOr<int> ReadyFd();
   absl::Status Seek(int64_t checkpoint);
   int64_t checkpoint() const { return checkpoint_; }
+  bool HoldsName() const { return !options_.name.empty() && consumer_.CheckMembership().ok(); }
   absl::Status Commit();
   absl::Status CommitIn(WriteBatch* batch) const;
   absl::Status Close();

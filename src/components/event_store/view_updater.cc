@@ -53,9 +53,10 @@ absl::Status ViewUpdater::CheckNameIsFree() const {
   return absl::OkStatus();
 }
 
-absl::StatusOr<ViewUpdater::Progress> ViewUpdater::Update() {
-  EVENTLOG_RETURN_IF_ERROR(
-      subscriber_.Poll(absl::InfiniteDuration(), &page_, std::exchange(before_, INT64_MAX)));
+absl::StatusOr<ViewUpdater::Progress> ViewUpdater::Update(absl::Duration wait) {
+  const int64_t previous = checkpoint();
+  EVENTLOG_RETURN_IF_ERROR(subscriber_.Poll(wait, &page_, std::exchange(before_, INT64_MAX)));
+  if (page_.empty() && checkpoint() == previous) return Progress();
   const bool has_transaction = options_.database != nullptr &&
                                (!page_.empty() || checkpoint() - stored_ > kMaxUnstoredPositions);
   if (has_transaction) {

@@ -29,8 +29,9 @@ class ViewUpdater {
   absl::Status Start();
   // Continues an unnamed projection, whose checkpoint is stored nowhere.
   absl::Status Seek(int64_t checkpoint) { return subscriber_.Seek(checkpoint); }
-  // Waits for the next page, and applies it in one transaction.
-  absl::StatusOr<Progress> Update();
+  // Waits up to `wait` for the next page, and applies it in one transaction.
+  absl::StatusOr<Progress> Update(absl::Duration wait);
+  bool HoldsName() const { return subscriber_.HoldsName(); }
   void Wakeup() { subscriber_.Wakeup(); }
   int64_t checkpoint() const { return subscriber_.checkpoint(); }
 

@@ -4,8 +4,6 @@
 #include <map>
 
 #include "base/error.h"
-#include "base/text.h"
-#include "fmt/format.h"
 #include "streams/staging_topic.h"
 
 namespace eventlog::inline v1::streams_internal {
@@ -13,16 +11,11 @@ namespace {
 
 using internal::MakeError;
 using internal::MutexLock;
-using internal::OwnCopy;
-using internal::Worker;
+using Driver = internal::SupervisorOptions::Driver;
 
 constexpr absl::Duration kInitialBackoff = absl::Milliseconds(100);
-constexpr absl::Duration kMaxBackoff = absl::Minutes(1);
-// How often an application on a follower replica checks whether the replica has become the leader.
-constexpr absl::Duration kFollowInterval = absl::Milliseconds(100);
-// Longest time that an iteration waits for records. Between waits, the application checks that its
-// replica is still the leader, and checks for new topics and partitions.
-constexpr absl::Duration kMaxPollWait = absl::Seconds(1);
+// How often the application checks for new topics and partitions.
+constexpr absl::Duration kTopicCheckInterval = absl::Milliseconds(500);
 
 }  // namespace
 
@@ -33,7 +26,14 @@ Runner::Runner(const Log& log, std::shared_ptr<const Topology> program,
       topology_(*program_),
       options_(options),
       clock_(log.options().clock),
-      worker_(clock_) {
+      supervisor_(log, this,
+                  {.name = options.application_id,
+                   .kind = "streams",
+                   .noun = "streams application",
+                   .thread_name = "eventlog-stream",
+                   .clock = clock_,
+                   .driver = has_thread() ? Driver::kThread : Driver::kFailingCatchUp,
+                   .first_backoff = kInitialBackoff}) {
   for (std::size_t i = 0; i < topology_.stores.size(); ++i) {
     views_.push_back(std::make_shared<StoreParts>(commit_mutex_));
   }
@@ -47,45 +47,72 @@ absl::Status Runner::Start() {
                                               .auto_offset_reset = AutoOffsetReset::kEarliest,
                                               .max_poll_records = 1,
                                               .isolation_level = IsolationLevel::kReadCommitted}));
-  {
-    MutexLock iteration(&iteration_mutex_);
-    const absl::Status begun = Prepare();
-    // On a follower replica, missing topics are not an error, because they may not have been
-    // replicated yet.
-    const bool may_appear_later = ReasonOf(begun) == ErrorReason::kUnknownTopic && Follows();
-    if (!may_appear_later && ReasonOf(begun) != ErrorReason::kNotLeader)
-      EVENTLOG_RETURN_IF_ERROR(begun);
-    RecordResult(begun);
+  absl::Status begun = Prepare();
+  // On a follower replica, missing topics may not have been replicated yet.
+  if (ReasonOf(begun) == ErrorReason::kUnknownTopic && Follows()) {
+    manager_.reset();
+    begun = internal::NotLeaderError();
   }
-  if (!has_thread()) return absl::OkStatus();
-  EVENTLOG_RETURN_IF_ERROR(workers_.Start(options_.num_stream_threads - 1));
-  return worker_.Start("eventlog-stream", [this] {
-    MutexLock iteration(&iteration_mutex_);
-    return RecordResult(RunIteration(kMaxPollWait));
-  });
+  if (ReasonOf(begun) != ErrorReason::kNotLeader) EVENTLOG_RETURN_IF_ERROR(begun);
+  DescribeTasks();
+  if (has_thread()) EVENTLOG_RETURN_IF_ERROR(workers_.Start(options_.num_stream_threads - 1));
+  return supervisor_.Start(begun);
 }
 
-absl::Status Runner::RunIteration(absl::Duration wait) {
+absl::Status Runner::Join(internal::StepResult* /*result*/) {
+  if (ReasonOf(wakeup_consumer_.CheckMembership()) != ErrorReason::kGroupActive) {
+    return absl::OkStatus();
+  }
+  manager_.reset();
+  EVENTLOG_RETURN_IF_ERROR(wakeup_consumer_.Assign({}));
+  return wakeup_consumer_.Rejoin();
+}
+
+absl::Status Runner::Step(const internal::StepRequest& request, internal::StepResult* result) {
+  must_begin_catch_up_ = must_begin_catch_up_ || request.begins_catch_up;
+  absl::Status status = Process(request, &result->has_caught_up);
+  DescribeTasks();
+  if (status.ok()) {
+    result->pause = options_.commit_interval;
+    return status;
+  }
+  result->is_final = manager_ != nullptr && manager_->is_stuck();
+  if (result->is_final) result->failing = manager_->failing();
+  // After other errors, it is unknown whether the last write was stored. Discard the tasks, so that
+  // they restart from the committed state.
+  const ErrorReason harmless = Follows() ? ErrorReason::kNotLeader : ErrorReason::kDiskFull;
+  const bool has_ended =
+      (result->is_final && !Follows()) || ReasonOf(log_.CheckWritable()) == ErrorReason::kClosed;
+  if (ReasonOf(status) != harmless && !has_ended) {
+    manager_.reset();
+    must_begin_catch_up_ = true;
+  }
+  return status;
+}
+
+absl::Status Runner::Process(const internal::StepRequest& request, bool* has_caught_up) {
   EVENTLOG_RETURN_IF_ERROR(Prepare());
   EVENTLOG_ASSIGN_OR_RETURN(const bool has_done, manager_->Pass());
-  EVENTLOG_RETURN_IF_ERROR(Serve());
-  if (has_done || manager_ == nullptr) {
+  const bool begins = request.is_catching_up && std::exchange(must_begin_catch_up_, false);
+  if (begins) manager_->BeginCatchUp();
+  CheckPlan(/*is_urgent=*/begins);
+  if (request.is_catching_up && manager_ != nullptr) {
+    EVENTLOG_ASSIGN_OR_RETURN(*has_caught_up, manager_->HasCaughtUp());
+  }
+  if (has_done || *has_caught_up || manager_ == nullptr) {
     is_wakeup_armed_ = false;
     return absl::OkStatus();
   }
-  return Await(wait);
+  return has_thread() ? Await(request.wait) : absl::OkStatus();
 }
 
 absl::Status Runner::Prepare() {
   const absl::Status writable = log_.CheckWritable();
   const bool follows = ReasonOf(writable) == ErrorReason::kNotLeader;
   if (!follows) EVENTLOG_RETURN_IF_ERROR(writable);
-  if (ReasonOf(wakeup_consumer_.CheckMembership()) == ErrorReason::kGroupActive) {
-    EVENTLOG_RETURN_IF_ERROR(Rejoin());
-  }
   // Discard the in-memory state in two cases. If this replica is no longer the leader, the next
   // leader reprocesses the records whose results were not written. If another replica has been the
-  // leader and committed offsets since the last iteration, the state is outdated.
+  // leader and committed offsets since the last step, the state is outdated.
   if (manager_ != nullptr && manager_->has_begun() && (follows || !manager_->IsCurrent())) {
     manager_.reset();
   }
@@ -107,18 +134,6 @@ absl::Status Runner::HoldInputs() {
   }
   const absl::Status held = log_.HoldRecords(hold);
   return absl::IsUnimplemented(held) ? absl::OkStatus() : held;  // on a Kafka cluster
-}
-
-absl::Status Runner::Rejoin() {
-  manager_.reset();
-  EVENTLOG_RETURN_IF_ERROR(wakeup_consumer_.Assign({}));
-  absl::Status joined = wakeup_consumer_.Rejoin();
-  is_replaced_ = ReasonOf(joined) == ErrorReason::kGroupActive;
-  if (!is_replaced_) return joined;
-  return MakeError(ErrorReason::kGroupActive,
-                   fmt::format("another instance of the streams application {} has started during "
-                               "a failover",
-                               options_.application_id));
 }
 
 absl::Status Runner::Open() {
@@ -144,7 +159,7 @@ absl::Status Runner::Await(absl::Duration wait) {
   if (wait <= absl::ZeroDuration()) return absl::OkStatus();
   if (!std::exchange(is_wakeup_armed_, true)) {
     // Seek to the end of the inputs, but do not wait yet. The seek skips records that were appended
-    // since the last iteration, so one more iteration must process them first.
+    // since the last step, so one more step must process them first.
     return wakeup_consumer_.Seek(OffsetSpec::Latest());
   }
   is_wakeup_armed_ = false;
@@ -154,115 +169,30 @@ absl::Status Runner::Await(absl::Duration wait) {
   return ReasonOf(status) == ErrorReason::kWokenUp ? absl::OkStatus() : status;
 }
 
-absl::Status Runner::Serve() {
-  const bool is_asked = worker_.BeginServing();
-  if (is_asked) manager_->BeginCatchUp();
-  if (const absl::Duration now = clock_->Monotonic(); is_asked || now >= next_topic_check_) {
-    next_topic_check_ = now + kMaxPollWait / 2;
-    if (IsOutdated(manager_->plan(), log_, topology_, options_)) {
-      // The next iteration creates a new manager, which completes any pending CatchUp call.
-      manager_.reset();
-      return absl::OkStatus();
-    }
-  }
-  if (!worker_.is_serving()) return absl::OkStatus();
-  EVENTLOG_ASSIGN_OR_RETURN(const bool has_caught_up, manager_->HasCaughtUp());
-  if (!has_caught_up) return absl::OkStatus();
-  // Update the description first, because the caller of CatchUp may read it immediately.
-  RecordResult(absl::OkStatus());
-  worker_.FinishServing();
-  return absl::OkStatus();
+void Runner::CheckPlan(bool is_urgent) {
+  const absl::Duration now = clock_->Monotonic();
+  if (!is_urgent && now < next_topic_check_) return;
+  next_topic_check_ = now + kTopicCheckInterval;
+  if (IsOutdated(manager_->plan(), log_, topology_, options_)) manager_.reset();
 }
 
-absl::Duration Runner::RecordResult(const absl::Status& iteration) {
-  if (manager_ != nullptr) {
-    std::vector<StreamsDescription::Task> tasks;
-    for (const auto& task : manager_->tasks()) tasks.push_back(task->Describe());
-    MutexLock lock(&mutex_);
-    tasks_ = std::move(tasks);
-  }
-  if (iteration.ok()) {
-    Enter(State::kRunning, iteration);
-    backoff_ = absl::ZeroDuration();
-    return options_.commit_interval;
-  }
-  const ErrorReason reason = ReasonOf(iteration);
-  if (Follows()) {
-    Enter(State::kFollowing, iteration);
-    if (reason != ErrorReason::kNotLeader) manager_.reset();
-    return kFollowInterval;
-  }
-  if (is_replaced_ || ReasonOf(log_.CheckWritable()) == ErrorReason::kClosed ||
-      (manager_ != nullptr && manager_->is_stuck())) {
-    Enter(State::kStopped, iteration);
-    return absl::ZeroDuration();
-  }
-  Enter(State::kRetrying, iteration);
-  // After any error other than a full disk, it is unknown whether the last write was stored.
-  // Discard the tasks, so that they restart from the committed state.
-  if (reason != ErrorReason::kDiskFull) {
-    manager_.reset();
-    worker_.AbandonServing();
-  }
-  backoff_ = std::clamp(backoff_ * 2, kInitialBackoff, kMaxBackoff);
-  return backoff_;
-}
-
-void Runner::Enter(State state, const absl::Status& error) {
+void Runner::DescribeTasks() {
+  if (manager_ == nullptr) return;
+  std::vector<StreamsDescription::Task> tasks;
+  for (const auto& task : manager_->tasks()) tasks.push_back(task->Describe());
   MutexLock lock(&mutex_);
-  state_ = state;
-  error_ = OwnCopy(error);
-  if (state == State::kStopped) worker_.End();
-}
-
-absl::Status Runner::EndedError() {
-  MutexLock lock(&mutex_);
-  if (state_ == State::kStopped && !error_.ok()) return OwnCopy(error_);
-  return MakeError(ErrorReason::kClosed, "the streams application is closed");
-}
-
-absl::Status Runner::CatchUp(absl::Duration timeout) {
-  if (Forked()) return log_.CheckWritable();
-  const absl::Duration end = clock_->Monotonic() + timeout;
-  if (!has_thread()) return CatchUpHere(end);
-  const int64_t request = worker_.Ask();
-  wakeup_consumer_.Wakeup();
-  switch (worker_.Await(request, end)) {
-    case Worker::Outcome::kCaughtUp:
-      return absl::OkStatus();
-    case Worker::Outcome::kEnded:
-      return EndedError();
-    case Worker::Outcome::kTimedOut:
-      break;
-  }
-  MutexLock lock(&mutex_);
-  return MakeError(ErrorReason::kTimedOut,
-                   fmt::format("timed out waiting for the streams application to catch up{}{}",
-                               error_.ok() ? "" : ": ", internal::ToStd(error_.message())));
-}
-
-absl::Status Runner::CatchUpHere(absl::Duration end) {
-  MutexLock iteration(&iteration_mutex_);
-  if (worker_.has_ended()) return EndedError();
-  const int64_t request = worker_.Ask();
-  while (true) {
-    const absl::Status status = RunIteration(absl::ZeroDuration());
-    RecordResult(status);
-    EVENTLOG_RETURN_IF_ERROR(status);
-    if (worker_.HasServed(request)) return absl::OkStatus();
-    if (clock_->Monotonic() < end) continue;
-    return MakeError(ErrorReason::kTimedOut,
-                     "timed out waiting for the streams application to catch up");
-  }
+  tasks_ = std::move(tasks);
 }
 
 StreamsDescription Runner::Describe() {
-  StreamsDescription now;
+  if (supervisor_.Forked()) return {};
+  internal::RunStatus status = supervisor_.Describe();
+  StreamsDescription now = {static_cast<StreamsDescription::State>(status.state),
+                            std::move(status.error)};
   std::vector<std::vector<std::string>> topics;
-  if (Forked()) return now;
   {
     MutexLock lock(&mutex_);
-    now = {state_, OwnCopy(error_), tasks_};
+    now.tasks = tasks_;
     topics = topics_;
   }
   std::map<TopicPartition, int64_t> committed;
@@ -290,19 +220,15 @@ StreamsDescription Runner::Describe() {
   return now;
 }
 
-absl::Status Runner::Close() {
-  if (Forked()) return log_.CheckWritable();
-  MutexLock close(&close_mutex_);
-  worker_.End();
-  worker_.Join([this] { wakeup_consumer_.Wakeup(); });
-  MutexLock iteration(&iteration_mutex_);
+absl::Status Runner::Leave() {
   manager_.reset();
-  static_cast<void>(wakeup_consumer_.Close());
-  MutexLock lock(&mutex_);
-  const absl::Status error = state_ == State::kStopped ? OwnCopy(error_) : absl::OkStatus();
-  state_ = State::kStopped;
-  error_ = OwnCopy(error);
-  return error;
+  wakeup_consumer_.Close().IgnoreError();
+  return absl::OkStatus();
+}
+
+absl::Status Runner::Close() {
+  EVENTLOG_RETURN_IF_ERROR(supervisor_.Close());
+  return supervisor_.Current().error;
 }
 
 absl::StatusOr<std::shared_ptr<const StoreView>> Runner::View(const Topology* topology,

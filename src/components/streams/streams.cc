@@ -33,7 +33,7 @@ Streams::Streams() = default;
 
 Streams::~Streams() {
   if (runner_ == nullptr) return;
-  if (runner_->MustLeak()) {
+  if (runner_->supervisor()->MustLeak()) {
     static_cast<void>(runner_.release());
     return;
   }
@@ -49,7 +49,7 @@ Streams& Streams::operator=(Streams&& other) noexcept {
 }
 
 absl::Status Streams::CatchUp(absl::Duration timeout) {
-  if (runner_ != nullptr) return runner_->CatchUp(timeout);
+  if (runner_ != nullptr) return runner_->supervisor()->CatchUp(timeout);
   return internal::MakeError(ErrorReason::kClosed, "the streams application is closed");
 }
 

@@ -136,6 +136,7 @@ void Task::SetPosition(const OffsetsByPartition& committed) {
 
 absl::Status Task::Run(const Limits& limits) {
   failure_ = absl::OkStatus();
+  failing_.clear();
   const int64_t began = inputs_.fills();
   bool can_continue = true;
   const int64_t most_bytes = program_.log_options.max_write_bytes / 2;
@@ -227,6 +228,7 @@ bool Task::SendToDeadLetters(const RecordView& record, const absl::Status& why) 
   Undo();
   if (!is_caused_by_record || program_.options.dead_letter_topic.empty()) {
     failure_ = internal::Annotate(why, DescribeRecord(record));
+    failing_ = {{std::string(record.topic()), record.partition(), record.offset()}};
     return false;
   }
   outputs_.AddDeadLetter(record, why, order_);

@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "eventlog/consumer.h"
+#include "eventlog/health.h"
 #include "eventlog/log.h"
 #include "eventlog/streams.h"
 #include "eventlog/streams/internal/topology.h"
@@ -57,6 +58,8 @@ class Task final : public StreamTask {
   // Returns the error that an input record or a user function caused in the last Run. Such an error
   // stops the application. The output of the records processed before it can still be written.
   const absl::Status& failure() const { return failure_; }
+  // The record at which that happened, if any.
+  const std::vector<FailingRecord>& failing() const { return failing_; }
 
   // These methods access the output records, store changes and input offsets that are not yet
   // written to the log. Call Committed once they have been written.
@@ -179,6 +182,7 @@ class Task final : public StreamTask {
   int64_t order_ = 0;
 
   absl::Status failure_;
+  std::vector<FailingRecord> failing_;
   // An error that the log returned to an operator. It may be transient, so Run returns it for a
   // retry instead of storing it in failure_.
   absl::Status log_error_;

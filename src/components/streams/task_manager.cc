@@ -175,6 +175,7 @@ absl::StatusOr<bool> TaskManager::Pass() {
     EVENTLOG_RETURN_IF_ERROR(Write(levels_[level]));
     for (const Task* const task : levels_[level]) {
       is_stuck_ = !task->failure().ok();
+      failing_ = task->failing();
       if (is_stuck_) return internal::OwnCopy(task->failure());
     }
     EVENTLOG_RETURN_IF_ERROR(run);

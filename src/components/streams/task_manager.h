@@ -57,6 +57,7 @@ class TaskManager {
   // Returns whether a record or a user function caused the last error. Such an error recurs until
   // the application is changed.
   bool is_stuck() const { return is_stuck_; }
+  const std::vector<FailingRecord>& failing() const { return failing_; }  // if is_stuck
 
   // HasCaughtUp returns whether all records that existed at BeginCatchUp have been processed,
   // including all records derived from them.
@@ -98,6 +99,7 @@ class TaskManager {
   // the offsets in the log.
   std::vector<TopicPartitionOffset> committed_;
   bool is_stuck_ = false;
+  std::vector<FailingRecord> failing_;
   // Number of sub-topology levels that have caught up since BeginCatchUp.
   std::size_t awaited_ = 0;
   // Whether HasCaughtUp has saved the input end offsets of the level that it is waiting for.

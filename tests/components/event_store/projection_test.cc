@@ -6,6 +6,7 @@
 #include "absl/time/clock.h"
 #include "components/event_store/stores.h"
 #include "eventlog/dead_letter.h"
+#include "eventlog/testing/manual_clock.h"
 
 namespace eventlog::test {
 namespace {
@@ -109,6 +110,20 @@ TEST_CASE_METHOD(CopyingView, "a projection stops at an erasure unless it handle
   };
   Must(Must(Projection::Start(open.store, options)).CatchUp(kPatience));
   CHECK(Read() == Texts{"a", "-other"});
+}
+
+TEST_CASE("WaitFor waits for a projection in real time, and never advances a manual clock") {
+  ManualClock clock;
+  const OpenStore open({.memory = true, .clock = &clock});
+  const absl::Time start = clock.Now();
+  const auto apply = [](const EventView& /*event*/, WriteBatch& /*batch*/) {
+    absl::SleepFor(absl::Milliseconds(5));
+    return absl::OkStatus();
+  };
+  const Projection view = Must(Projection::Start(open.store, {.name = "view", .apply = apply}));
+  for (int i = 0; i < 3; ++i) CHECK(open.store.WaitFor("view", open.Add("s", ""), kPatience).ok());
+  CHECK(absl::IsDeadlineExceeded(open.store.WaitFor("other", 0, absl::Milliseconds(1))));
+  CHECK(clock.Now() == start);
 }
 
 // Every third commit fails, in turn before and after it takes effect.

@@ -27,7 +27,7 @@ TEST_CASE("a checkpoint passes skipped events, and the next subscription continu
   open.Add("a", "0");
   const int64_t skipped = open.Add("b", "1");
   CHECK(PollOnce(&subscription) == Texts{"0"});
-  CHECK(ActualOffset(open.store.WaitFor("view", skipped, absl::Hours(1))) == kStartPosition);
+  CHECK(ActualOffset(open.store.WaitFor("view", skipped, absl::Milliseconds(1))) == kStartPosition);
   WriteBatch batch;
   Must(GENERATE(true, false) ? subscription.Commit() : subscription.CommitIn(&batch));
   Must(open.log.Write(batch));

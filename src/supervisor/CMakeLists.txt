@@ -1,0 +1,1 @@
+eventlog_optional_sources(supervisor.cc)
