@@ -22,7 +22,7 @@ _READ = "SELECT topic, partition, next_offset, leader_epoch, metadata FROM {tabl
 _MOVE = """INSERT INTO {table} AS stored VALUES (:name, :topic, :partition, :offset, :epoch, :topic_id)
     ON CONFLICT (connector, topic, partition)
     DO UPDATE SET next_offset = :offset, leader_epoch = :epoch, metadata = :topic_id
-    WHERE stored.next_offset = :previous RETURNING 1"""
+    WHERE stored.next_offset = :previous"""
 
 
 def by_place(positions: Iterable[_core.Position]) -> Positions:
@@ -70,7 +70,7 @@ class OffsetsTable:
             if (previous := self.stored.get(place)) is not None:
                 self._check_topic(previous)
             end.metadata = self._log.native.topic_id(end.topic)
-            if not self._link.execute(
+            if not self._link.change(
                 _MOVE.format(table=self._table),
                 name=self._name,
                 topic=end.topic,

@@ -72,6 +72,13 @@ class Link(ABC):
         """Runs a statement (see statements.py) in the open transaction, or in one of its own."""
         return self._run(Statement(sql, parameters))
 
+    def change(self, sql: str, **parameters: object) -> int:
+        """Runs an INSERT, UPDATE or DELETE in the open transaction, and returns the number of changed rows."""
+        if self.dialect == "postgres":
+            return len(self.execute(f"{sql} RETURNING 1", **parameters))
+        self.execute(sql, **parameters)  # SQLite has RETURNING only since 3.35
+        return int(self.execute("SELECT changes()")[0][0])
+
     def run(self, steps: Steps[_T]) -> _T:
         """Runs statements as `execute` does."""
         return drive(steps, self._run)
