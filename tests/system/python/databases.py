@@ -2,6 +2,7 @@
 
 import os
 import shutil
+import socket
 import subprocess
 import tempfile
 from collections.abc import Iterator
@@ -9,10 +10,11 @@ from contextlib import closing, contextmanager
 from itertools import count
 from pathlib import Path
 from typing import Any
+from urllib.parse import parse_qsl, urlsplit
 
 import pytest
 
-from processes import without_sanitizer
+from processes import eventually, without_sanitizer
 
 _numbers = count()
 
@@ -84,3 +86,24 @@ def postgres_server() -> Iterator[str]:
             yield f"host={folder}&user=shop"
         finally:
             run("pg_ctl", "stop", "-m", "immediate")
+
+
+@contextmanager
+def pgbouncer(database: Database) -> Iterator[Database]:
+    """Yields the database as seen through a pooler in transaction mode."""
+    if not (program := shutil.which("pgbouncer", path=f"{os.environ['PATH']}:/usr/sbin")):
+        pytest.skip("needs PgBouncer")
+    url, user = urlsplit(database.url), "postgres" if os.getuid() == 0 else None
+    with tempfile.TemporaryDirectory() as folder, socket.socket(socket.AF_UNIX) as probe:
+        if user is not None:
+            shutil.chown(folder, user)
+        Path(folder, "ini").write_text(
+            f"[databases]\n* = host={dict(parse_qsl(url.query))['host']} user=shop\n[pgbouncer]\n"
+            f"unix_socket_dir = {folder}\nlisten_port = 5432\nauth_type = any\npool_mode = transaction\n"
+        )
+        with subprocess.Popen([program, "-q", f"{folder}/ini"], user=user, env=without_sanitizer()) as process:
+            try:
+                eventually(lambda: probe.connect_ex(f"{folder}/.s.PGSQL.5432") == 0)
+                yield Database(f"postgresql://{url.path}?host={folder}&user=shop")
+            finally:
+                process.kill()
