@@ -16,6 +16,7 @@
 #include "eventlog/event_store/event.h"
 #include "eventlog/event_store/listing.h"
 #include "eventlog/event_store/subscription.h"
+#include "eventlog/event_store/view_database.h"
 #include "eventlog/log.h"
 
 namespace eventlog::inline v1 {
@@ -108,9 +109,22 @@ class EventStore {
   // Also errors and blocking as Log::NewConsumer.
   [[nodiscard]] absl::StatusOr<EventSubscription> Subscribe(SubscriptionOptions options) const;
   // Waits until the subscription with this name, in any process, has committed a checkpoint of at
-  // least `position`. DeadlineExceeded (kTimedOut); ActualOffset is its checkpoint.
+  // least `position`. After RebuildView, or the start of a higher version, it waits for the rebuilt
+  // view. DeadlineExceeded (kTimedOut); ActualOffset is its checkpoint. It waits in real time, even
+  // with a manual clock.
   [[nodiscard]] absl::Status WaitFor(std::string_view subscription, int64_t position,
                                      absl::Duration timeout) const;
+  // Asks the projection with this name to empty its view with its `reset` handler, and to apply all
+  // events again. The request is durable, and whichever process runs the projection carries it out.
+  // `version` is the one to build after a rollback; 0 is the highest that has started. Blocks for
+  // an fsync. NotFound (kUnknownGroup: no process has started that version); FailedPrecondition
+  // (kConfigMismatch: it has no `reset`).
+  [[nodiscard]] absl::Status RebuildView(std::string_view name, int32_t version = 0) const;
+  // Deletes what the log and `database` store about a projection that no longer runs: its
+  // checkpoint, claim, versions and health. The view's own tables remain. `database` is null if the
+  // log stores the checkpoint. Dropping it again is OK. Errors and blocking as Log::DeleteGroup and
+  // ViewDatabase::Drop; kGroupActive: it is running.
+  [[nodiscard]] absl::Status DropView(std::string_view name, ViewDatabase* database) const;
 
   // Erases the current events of a stream or a tag, and returns the position of the notice that
   // subscriptions receive. The events become invisible atomically. After OK, no file of the log

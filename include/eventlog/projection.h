@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "absl/types/span.h"
 #include "eventlog/event_store.h"
 #include "eventlog/event_store/view_database.h"
 
@@ -33,7 +34,7 @@ struct ProjectionOptions {
   EventQuery query = {};
   // Updates the view. Runs on the projection's thread, and must not throw. Its changes take effect
   // exactly once if it makes them in `database` or, without one, in `batch`. Any other effect can
-  // be repeated after an error or a crash. Required.
+  // be repeated after an error or a crash. Required, unless `apply_page` is set.
   std::function<absl::Status(const EventView& event, WriteBatch& batch)> apply = {};
   // Like `apply`, but deletes what was derived from erased events. It is never skipped. Not set:
   // the projection stops at an erasure, so that no view keeps erased data unnoticed.
@@ -53,6 +54,16 @@ struct ProjectionOptions {
   // True: while another projection has the name, this one waits, and takes over when the other is
   // closed or its process exits. Every worker can then start it. Default false: Start fails.
   bool standby = false;
+  // Increase it to rebuild the view after a change of `query` or of the handlers. Projections with
+  // a lower version then release the name. Default 1; a higher one needs `reset`.
+  int32_t version = 1;
+  // Empties the view whenever it starts from the first event, in the transaction that stores that
+  // checkpoint. Needs a name. Not set: EventStore::RebuildView fails.
+  std::function<absl::Status(WriteBatch& batch)> reset = {};
+  // Like `apply`, for the events of a transaction at once. After an error they are passed again,
+  // one at a time. Default: not set.
+  std::function<absl::Status(absl::Span<const EventView> events, WriteBatch& batch)> apply_page =
+      {};
 };
 
 // The status of a projection.
@@ -73,7 +84,12 @@ struct ProjectionDescription {
 
 // A running projection, with its own thread. It applies the stored events and then the new ones, in
 // order, and never splits a commit. It retries errors indefinitely, in real time, and stops only if
-// retrying cannot help: at a checkpoint that a restore has discarded, or if its store is deleted.
+// retrying cannot help: if its store is deleted or, without `reset`, at a checkpoint that a restore
+// has discarded. After these errors it waits for EventStore::RebuildView or AdoptTable:
+// - kWrongLog: the view was built from another store.
+// - kConfigMismatch: the query has changed without a new version, or another release needs the
+// view.
+// - kDurableDataMissing: the database has lost the checkpoint.
 //
 // Thread-safe; movable while no method runs. May outlive its Log. The destructor closes it; neither
 // the destructor nor a method other than Describe may be called from a handler.
@@ -82,7 +98,8 @@ class Projection {
   // Loads the checkpoint, unless it is a standby, and starts the thread. InvalidArgument
   // (kInvalidOption: also if the name has offsets of another topic or store); PermissionDenied
   // (kReadOnly: a read-only log cannot store the checkpoint); ResourceExhausted: no thread can be
-  // started; also errors and blocking as EventStore::Subscribe and ViewDatabase::Begin.
+  // started; also errors and blocking as EventStore::Subscribe and ViewDatabase::Begin, and without
+  // `standby`, the errors above.
   [[nodiscard]] static absl::StatusOr<Projection> Start(const EventStore& store,
                                                         ProjectionOptions options);
 
@@ -93,7 +110,8 @@ class Projection {
 
   // Returns the current status. Does not block on I/O.
   [[nodiscard]] ProjectionDescription Describe() const;
-  // Waits until the view has all events that the store has now, whichever process applies them.
+  // Waits until the view has all events that the store has now, whichever process applies them,
+  // and after a rebuild that is due.
   // DeadlineExceeded (kTimedOut: the message has the last error); the error that has stopped it.
   [[nodiscard]] absl::Status CatchUp(absl::Duration timeout);
   // Stops after the current transaction, and releases the name. Closing it again does nothing.

@@ -10,9 +10,10 @@ struct sqlite3;
 namespace eventlog::inline v1 {
 
 // Returns the value for ProjectionOptions::database. It stores checkpoints in the table
-// `eventlog_checkpoints(name, position)`, which it creates. The handlers must update the view
-// through `connection`, and must neither commit nor roll back. Nothing else may use the connection
-// until the projection is closed. Give it a busy timeout if others write the database.
+// `eventlog_checkpoints` and claims in `eventlog_owners`, which it creates. The handlers must
+// update the view through `connection`. If they commit, their changes are rolled back, for which it
+// uses the connection's commit hook. Nothing else may use the connection until the projection is
+// closed. Give it a busy timeout if others write the database.
 [[nodiscard]] std::shared_ptr<ViewDatabase> SqliteView(sqlite3* connection);
 
 }  // namespace eventlog::inline v1

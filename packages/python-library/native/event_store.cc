@@ -241,6 +241,14 @@ void BindEventStore(nb::module_& module) {
            [](Store store, const std::string& name, int64_t position, double seconds) {
              Run([&] { return store.WaitFor(name, position, absl::Seconds(seconds)); });
            })
+      .def("rebuild_view",
+           [](Store store, nb::handle name, int32_t version) {
+             Run([&, view = FromText(name)] { return store.RebuildView(view, version); });
+           })
+      .def("drop_view",
+           [](Store store, nb::handle name) {
+             Run([&, view = FromText(name)] { return store.DropView(view, nullptr); });
+           })
       .def("hide",
            [](Store store, nb::handle stream, nb::handle tag, double seconds) {
              const Erasure erasure = {FromText(stream), FromText(tag)};

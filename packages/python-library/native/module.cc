@@ -15,6 +15,7 @@
 #include "stored_events.h"
 #include "subscription.h"
 #include "topic.h"
+#include "view_coordinator.h"
 #include "write.h"
 
 namespace eventlog::python {
@@ -57,5 +58,6 @@ NB_MODULE(_core, module) {
   BindStoredEvents(module);
   BindEventStore(module);
   BindSubscription(module);
+  BindViewCoordinator(module);
   AvoidLocksAtShutdown(module);
 }

@@ -83,6 +83,18 @@ void AddEventsErase(CLI::App* events, Action* action) {
   sub->add_flag("--dry-run", command.dry_run, "Only count the events");
 }
 
+void AddEventsRebuild(CLI::App* events, Action* action) {
+  static EventsRebuildCommand command;
+  CLI::App* sub = AddEventsCommand(
+      events, "rebuild", "Make the application empty a view and apply all events again",
+      "Example:\n  eventlog events rebuild shop orders sales", RunEventsRebuild, &command, action);
+  sub->add_option("VIEW", command.view, "Projection name")->required();
+  AddNumber(sub, "--to-version", &command.version,
+            "The version to build after a rollback (default: the highest)",
+            CLI::Range(1, INT32_MAX).description(""))
+      ->type_name("N");
+}
+
 void AddEventsImport(CLI::App* events, Action* action) {
   static EventsImportCommand command;
   CLI::App* sub = AddEventsCommand(
@@ -126,6 +138,7 @@ void AddEventsCommands(CLI::App* app, Action* action) {
   AddJsonFlag(add("erasures", "List all erasures, with their deadlines", "", RunEventsErasures),
               &command.json);
   add("finish-erasures", "Remove all hidden events from the files", "", RunEventsFinishErasures);
+  AddEventsRebuild(events, action);
   add("export", "Print the store as JSON lines, without hidden events", "", RunEventsExport);
   AddEventsImport(events, action);
 }

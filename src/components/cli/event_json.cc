@@ -146,8 +146,9 @@ ArchivedEvent EventIn(EntryMembers* members) {
 
 void AppendEntry(const ArchiveEntry& entry, std::string* to) {
   if (const auto* const begin = std::get_if<ArchiveBegin>(&entry.content)) {
-    to->append(
-        fmt::format("{{\"export\":{},\"restored\":{}}}\n", kExportVersion, begin->has_restores));
+    to->append(fmt::format("{{\"export\":{},\"restored\":{}", kExportVersion, begin->has_restores));
+    AppendName("store_id", begin->store_id, to);
+    to->append("}\n");
     return;
   }
   const int64_t position = entry.position.value_or(kStartPosition);
@@ -187,7 +188,7 @@ absl::StatusOr<ArchiveEntry> EntryFromJson(std::string_view line) {
   ArchiveEntry entry = {members.Number("position"), members.Time()};
   if (members.Has("export")) {
     if (members.Number("export") != kExportVersion) members.Fail("a newer version has written it");
-    entry.content = ArchiveBegin{members.Take("restored") == "true"};
+    entry.content = ArchiveBegin{members.Take("restored") == "true", members.Bytes("store_id")};
   } else if (members.Has("head")) {
     entry = {.position = members.Position("head"), .content = ArchiveEnd()};
   } else if (members.Has("command")) {

@@ -193,6 +193,14 @@ absl::StatusOr<int> RunEventsFinishErasures(const EventsCommand& command, Output
   return PrintReport(fmt::format("{} finished\n", before.unfinished_erasures.size()), output);
 }
 
+absl::StatusOr<int> RunEventsRebuild(const EventsRebuildCommand& command, Output* output) {
+  EVENTLOG_ASSIGN_OR_RETURN(OpenedStore opened, OpenEventStore(command, /*writes=*/true));
+  EVENTLOG_RETURN_IF_ERROR(opened.store.RebuildView(command.view, command.version));
+  EVENTLOG_RETURN_IF_ERROR(opened.log.Close());
+  return PrintReport(fmt::format("the process that runs {} will rebuild it\n", command.view),
+                     output);
+}
+
 absl::StatusOr<int> RunEventsExport(const EventsCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const OpenedStore opened, OpenEventStore(command));
   std::string line;

@@ -44,6 +44,12 @@ struct EventsEraseCommand : EventsCommand {
 // Exits with 1, and erases nothing, if a name matches no event.
 absl::StatusOr<int> RunEventsErase(const EventsEraseCommand& command, Output* output);
 
+struct EventsRebuildCommand : EventsCommand {
+  std::string view = {};
+  int32_t version = 0;  // 0: the highest
+};
+absl::StatusOr<int> RunEventsRebuild(const EventsRebuildCommand& command, Output* output);
+
 struct EventsImportCommand : EventsCommand {
   std::string file = {};  // empty: standard input
   std::vector<std::string> configs = {};

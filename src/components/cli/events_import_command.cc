@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <system_error>
 #include <utility>
 
@@ -39,6 +40,7 @@ class EventImport {
     const auto* const begin = std::get_if<ArchiveBegin>(&entry.content);
     if (!importer_.has_value()) {
       needs_end_ = begin != nullptr;
+      if (begin != nullptr) store_id_ = begin->store_id;
       EVENTLOG_RETURN_IF_ERROR(
           Start(begin != nullptr && begin->has_restores && !command_.renumber));
     }
@@ -59,6 +61,7 @@ class EventImport {
       return absl::DataLossError("the export is incomplete: it lacks the last line, with \"head\"");
     }
     EVENTLOG_RETURN_IF_ERROR(importer_->Finish());
+    if (!command_.renumber) EVENTLOG_RETURN_IF_ERROR(importer_->KeepViewsOf(store_id_));
     EVENTLOG_RETURN_IF_ERROR(store_.FinishErasures());
     EVENTLOG_RETURN_IF_ERROR(log_.Close());
     return events_;
@@ -134,6 +137,7 @@ class EventImport {
   Log log_;
   EventStore store_;
   std::optional<event_store_internal::StoreImporter> importer_;
+  std::string store_id_;
   bool needs_end_ = false;
   bool has_ended_ = false;
   int64_t events_ = 0;

@@ -7,6 +7,7 @@
 #include "event_store/command_attempt.h"
 #include "event_store/event_format.h"
 #include "event_store/page_reader.h"
+#include "event_store/store_identity.h"
 #include "event_store/stored_command.h"
 #include "event_store/stream_version.h"
 #include "event_store/validation.h"
@@ -94,7 +95,8 @@ absl::Status ExportStore(const EventStore& store,
   Store* const state = Store::Of(store).get();
   EVENTLOG_RETURN_IF_ERROR(CheckUsable(state));
   EVENTLOG_ASSIGN_OR_RETURN(StoreView view, state->View());
-  EVENTLOG_RETURN_IF_ERROR(visit({.content = ArchiveBegin{!view.gaps.empty()}}));
+  EVENTLOG_ASSIGN_OR_RETURN(const StoreIdentity identity, IdentityOf(state));
+  EVENTLOG_RETURN_IF_ERROR(visit({.content = ArchiveBegin{!view.gaps.empty(), identity.id}}));
   std::set<std::string> hiding;
   // An erasure moves the command IDs of its events to the end of the store. So the export continues
   // with the newer records until no record is removed from a range while it reads that range.
@@ -118,8 +120,11 @@ StoreImporter::StoreImporter(const EventStore& store, int64_t end)
     : store_(Store::Of(store)), written_(end) {}
 
 absl::Status StoreImporter::Add(const ArchiveEntry& entry) {
-  if (std::holds_alternative<ArchiveBegin>(entry.content)) return absl::OkStatus();
+  if (const auto* const begin = std::get_if<ArchiveBegin>(&entry.content)) {
+    return CheckStoreId(begin->store_id);
+  }
   if (std::holds_alternative<ArchiveEnd>(entry.content)) {
+    exported_head_ = entry.position;
     return FillUpTo(std::max(entry.position.value_or(kStartPosition), end() - 1) + 1);
   }
   if (const auto* const restore = std::get_if<ArchivedRestore>(&entry.content)) {
@@ -206,6 +211,10 @@ absl::Status StoreImporter::Finish() {
   // Readers do not see the events of a commit before its last position is stored.
   EVENTLOG_RETURN_IF_ERROR(FillUpTo(std::max(end(), commit_last_ + 1)));
   return Flush();
+}
+
+absl::Status StoreImporter::KeepViewsOf(std::string_view store_id) {
+  return RecordImport(store_.get(), store_id, exported_head_.value_or(end() - 1));
 }
 
 absl::Status StoreImporter::Flush() {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <unordered_set>
 #include <variant>
 #include <vector>
@@ -18,6 +19,7 @@ class Store;
 // The first entry.
 struct ArchiveBegin {
   bool has_restores = false;
+  std::string store_id = {};  // empty: unknown
 };
 struct ArchivedEvent {
   NewEvent event = {};
@@ -71,6 +73,9 @@ class StoreImporter {
   absl::Status Add(const ArchiveEntry& entry);
   // Completes the last commit, and writes the pending entries.
   absl::Status Finish();
+  // Lets the views of the exported store continue on this one. Call it after Finish, if the import
+  // has kept the positions. With an empty ID, those of any store can.
+  absl::Status KeepViewsOf(std::string_view store_id);
 
  private:
   absl::Status Flush();
@@ -86,6 +91,7 @@ class StoreImporter {
   std::unordered_set<std::string> pending_ids_;
   int64_t commit_first_ = 0;  // the positions of the last event's commit
   int64_t commit_last_ = kStartPosition;
+  std::optional<int64_t> exported_head_;
 };
 
 }  // namespace eventlog::inline v1::event_store_internal

@@ -21,6 +21,7 @@ class PageReader {
 
   static void Clear(EventPage* page);
   static EventView ViewOf(const RecordView& record) { return EventView(&record); }
+  static const RecordView& RecordOf(const EventView& event) { return *event.record_; }
   // Reads the current events. After an error the page is empty.
   absl::Status Read(const EventRange& range);
   // Reads through `view`, and leaves it to the caller to check that the view is still valid.

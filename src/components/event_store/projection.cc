@@ -13,8 +13,16 @@ namespace eventlog::inline v1 {
 namespace event_store_internal {
 namespace {
 
+constexpr absl::Duration kManualClockPause = absl::Milliseconds(2);
+constexpr absl::Duration kMaxRefusalBackoff = absl::Seconds(5);  // until it notices the remedy
+
 absl::Status CheckProjectionOptions(const ProjectionOptions& options) {
-  if (options.apply == nullptr) return Invalid("ProjectionOptions::apply is not set");
+  if ((options.apply == nullptr) == (options.apply_page == nullptr)) {
+    return Invalid("set either ProjectionOptions::apply or apply_page");
+  }
+  if ((options.version != 1 || options.reset != nullptr) && options.name.empty()) {
+    return Invalid("a projection with a version or a reset handler needs a name");
+  }
   if (options.database != nullptr && options.name.empty()) {
     return Invalid("a projection with a database needs a name");
   }
@@ -27,15 +35,22 @@ absl::Status CheckProjectionOptions(const ProjectionOptions& options) {
   return CheckQuery(options.query);
 }
 
+bool IsLostHistory(const absl::Status& error) {
+  return ReasonOf(error) == ErrorReason::kLogTruncated ||
+         ReasonOf(error) == ErrorReason::kBeyondHighWatermark;
+}
+
 }  // namespace
 
 // The work of a Projection, which a Supervisor runs in real time, even if the log has a manual
 // clock.
 class ProjectionRunner final : private internal::Supervised {
  public:
-  ProjectionRunner(std::shared_ptr<Store> store, ProjectionOptions options)
-      : store_(std::move(store)),
+  ProjectionRunner(const EventStore& store, ProjectionOptions options)
+      : store_(Store::Of(store)),
         options_(std::move(options)),
+        coordinator_(store,
+                     {options_.name, options_.version, options_.query, options_.reset != nullptr}),
         supervisor_(store_->log(), this,
                     {.name = options_.name,
                      .kind = "view",
@@ -49,8 +64,16 @@ class ProjectionRunner final : private internal::Supervised {
   ProjectionRunner& operator=(const ProjectionRunner&) = delete;
 
   absl::Status Start() {
+    if (!options_.name.empty()) {
+      EVENTLOG_RETURN_IF_ERROR(coordinator_.CheckName());
+      if (options_.standby) EVENTLOG_RETURN_IF_ERROR(coordinator_.Announce());
+    }
     internal::StepResult ignored;
-    absl::Status started = supervisor_.Start(Join(&ignored));
+    const absl::Status joined = Join(&ignored);
+    // A worker of an old release must be able to restart while a new one is being deployed.
+    const bool retries = options_.standby && IsRefusal(joined);
+    if (retries) SetUpdater(nullptr);
+    absl::Status started = supervisor_.Start(retries ? absl::OkStatus() : joined);
     if (!started.ok()) Leave().IgnoreError();
     return started;
   }
@@ -69,11 +92,14 @@ class ProjectionRunner final : private internal::Supervised {
 
   absl::Status CatchUp(absl::Duration timeout) {
     EVENTLOG_ASSIGN_OR_RETURN(const StoreView view, store_->View());
+    const bool has_group =
+        !options_.name.empty() && store_->log().options().open_mode != OpenMode::kReadOnly;
+    WakeReader();  // so that it notices a request to rebuild
     return supervisor_.Await(timeout, [&] {
       const ProjectionDescription now = Describe();
-      return now.checkpoint >= view.head ||
-             (now.state == ProjectionDescription::State::kStandby &&
-              AwaitCheckpoint(store_.get(), options_.name, view.head, absl::ZeroDuration()).ok());
+      if (!has_group) return now.checkpoint >= view.head;
+      return (now.checkpoint >= view.head || now.state == ProjectionDescription::State::kStandby) &&
+             AwaitCheckpoint(store_.get(), options_.name, view.head, absl::ZeroDuration()).ok();
     });
   }
 
@@ -84,9 +110,9 @@ class ProjectionRunner final : private internal::Supervised {
   absl::Status Join(internal::StepResult* result) override {
     if (updater_ != nullptr && !has_failed_) return absl::OkStatus();
     SetUpdater(nullptr);
-    auto updater = std::make_unique<ViewUpdater>(store_, options_);
-    absl::Status started = updater->Start();
-    if (started.ok() && options_.name.empty()) started = updater->Seek(Describe().checkpoint);
+    auto updater = std::make_unique<ViewUpdater>(store_, options_,
+                                                 options_.name.empty() ? nullptr : &coordinator_);
+    absl::Status started = updater->Start(Describe().checkpoint);
     SetUpdater(std::move(updater));
     if (!started.ok()) return Fail(started, result);
     has_failed_ = false;
@@ -97,28 +123,41 @@ class ProjectionRunner final : private internal::Supervised {
   bool HoldsName() override { return updater_ != nullptr && updater_->HoldsName(); }
 
   absl::Status Step(const internal::StepRequest& request, internal::StepResult* result) override {
-    // A wait with a timeout would advance a manual clock.
-    const bool waits_for_ever = store_->clock()->IsManual() && request.wait > absl::ZeroDuration();
-    const absl::StatusOr<ViewUpdater::Progress> progress =
-        updater_->Update(waits_for_ever ? absl::InfiniteDuration() : request.wait);
-    if (!progress.ok()) return Fail(progress.status(), result);
-    if (progress->handler_error.ok()) {
-      RecordProgress(*progress);
-    } else {
-      result->is_final = result->releases_name = progress->is_final;
-      result->failing = {{store_->name(), 0, ActualOffset(progress->handler_error).value_or(0)}};
-    }
-    return progress->handler_error;
+    const bool is_manual = store_->clock()->IsManual();  // a wait would advance that clock
+    ViewUpdater::Progress progress;
+    const absl::Status status =
+        updater_->Update(is_manual ? absl::ZeroDuration() : request.wait, &progress);
+    RecordProgress(progress);
+    if (!status.ok()) return Fail(status, result);
+    if (is_manual && progress.is_idle) result->pause = kManualClockPause;
+    if (progress.handler_error.ok()) return absl::OkStatus();
+    result->has_progressed = progress.events + progress.skipped > 0;
+    result->is_final = result->releases_name = progress.is_final;
+    result->failing = {{store_->name(), 0, ActualOffset(progress.handler_error).value_or(0)}};
+    return progress.handler_error;
   }
 
   absl::Status Fail(const absl::Status& error, internal::StepResult* result) {
     has_failed_ = true;
     const ErrorReason reason = ReasonOf(error);
+    if (IsRefusal(error)) {
+      result->releases_name = reason == ErrorReason::kConfigMismatch;
+      result->max_backoff = kMaxRefusalBackoff;
+      return error;
+    }
     result->is_final = result->releases_name =
-        reason == ErrorReason::kLogTruncated || reason == ErrorReason::kBeyondHighWatermark ||
-        reason == ErrorReason::kClosed || reason == ErrorReason::kReadOnly ||
+        IsLostHistory(error) || reason == ErrorReason::kClosed ||
+        reason == ErrorReason::kReadOnly ||
         ReasonOf(store_->topic().EndOffset().status()) == ErrorReason::kUnknownTopic;
     return error;
+  }
+
+  // Whether a rebuild, an adoption or another release can end the error while this one runs.
+  bool IsRefusal(const absl::Status& error) const {
+    const ErrorReason reason = ReasonOf(error);
+    return reason == ErrorReason::kConfigMismatch || reason == ErrorReason::kWrongLog ||
+           reason == ErrorReason::kDurableDataMissing ||
+           (IsLostHistory(error) && options_.reset != nullptr);
   }
 
   absl::Status Leave() override {
@@ -146,6 +185,7 @@ class ProjectionRunner final : private internal::Supervised {
 
   const std::shared_ptr<Store> store_;
   const ProjectionOptions options_;
+  ViewCoordinator coordinator_;
   internal::Supervisor supervisor_;
   bool has_failed_ = false;
   internal::Mutex mutex_;
@@ -156,13 +196,11 @@ class ProjectionRunner final : private internal::Supervised {
 }  // namespace event_store_internal
 
 absl::StatusOr<Projection> Projection::Start(const EventStore& store, ProjectionOptions options) {
-  const std::shared_ptr<event_store_internal::Store>& state =
-      event_store_internal::Store::Of(store);
-  EVENTLOG_RETURN_IF_ERROR(CheckUsable(state.get()));
+  EVENTLOG_RETURN_IF_ERROR(CheckUsable(event_store_internal::Store::Of(store).get()));
   EVENTLOG_RETURN_IF_ERROR(event_store_internal::CheckProjectionOptions(options));
   Projection projection;
   projection.runner_ =
-      std::make_unique<event_store_internal::ProjectionRunner>(state, std::move(options));
+      std::make_unique<event_store_internal::ProjectionRunner>(store, std::move(options));
   EVENTLOG_RETURN_IF_ERROR(projection.runner_->Start());
   return projection;
 }

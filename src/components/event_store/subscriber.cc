@@ -7,6 +7,7 @@
 #include "event_store/event_format.h"
 #include "event_store/page_reader.h"
 #include "event_store/validation.h"
+#include "event_store/view_releases.h"
 #include "eventlog/interruptible.h"
 #include "fmt/format.h"
 
@@ -16,6 +17,8 @@ namespace {
 constexpr absl::Duration kShortestPause = absl::Microseconds(50);
 constexpr absl::Duration kLongestPause = absl::Milliseconds(20);
 
+}  // namespace
+
 absl::StatusOr<int64_t> CommittedCheckpoint(Store* store, std::string_view name) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto offsets, store->log().CommittedOffsets(name));
   for (const TopicPartitionOffset& committed : offsets) {
@@ -23,8 +26,6 @@ absl::StatusOr<int64_t> CommittedCheckpoint(Store* store, std::string_view name)
   }
   return kStartPosition;
 }
-
-}  // namespace
 
 // Polls, because no notification of a commit reaches all kinds of processes. Each pause is an
 // eighth of the time so far, which bounds both the added latency and the number of checks.
@@ -36,15 +37,20 @@ absl::Status AwaitCheckpoint(Store* store, std::string_view name, int64_t positi
   Clock* const clock = Clock::System();  // the subscription's thread needs real time
   for (const absl::Duration start = clock->Monotonic();;) {
     const absl::Duration waited = clock->Monotonic() - start;
-    EVENTLOG_ASSIGN_OR_RETURN(const int64_t checkpoint, CommittedCheckpoint(store, name));
-    if (checkpoint >= position) return absl::OkStatus();
+    // A rebuild rewinds the checkpoint before it ends the request, so the order of the reads
+    // matters.
+    EVENTLOG_ASSIGN_OR_RETURN(const ViewReleases releases, ViewReleases::Load(store, name));
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t committed, CommittedCheckpoint(store, name));
+    const int64_t checkpoint = releases.AwaitsRebuild() ? kStartPosition : committed;
+    if (checkpoint >= position && !releases.AwaitsRebuild()) return absl::OkStatus();
     EVENTLOG_RETURN_IF_ERROR(store->topic().EndOffset());  // fails if the store was deleted
     if (waited >= timeout || internal::IsInterrupted()) {
       const std::string message = fmt::format(
           "subscription {} has not reached position {} of {}: {}", Quoted(name), position,
           store->name(),
-          checkpoint < 0 ? "it has committed nothing; check its name, and that it calls Commit"
-                         : fmt::format("its checkpoint is {}", checkpoint));
+          releases.AwaitsRebuild() ? "it is waiting for a process to rebuild it"
+          : checkpoint < 0 ? "it has committed nothing; check its name, and that it calls Commit"
+                           : fmt::format("its checkpoint is {}", checkpoint));
       return internal::WithActualOffset(internal::MakeError(ErrorReason::kTimedOut, message),
                                         checkpoint);
     }
@@ -86,13 +92,13 @@ absl::Status Subscriber::Start() {
 }
 
 // Without the pause, every append would wake every subscription, and make it commit.
-absl::Status Subscriber::Poll(absl::Duration timeout, EventPage* page, int64_t before) {
+absl::Status Subscriber::Poll(absl::Duration timeout, EventPage* page) {
   const absl::Duration deadline = store_->clock()->Monotonic() + timeout;
   const absl::Duration pause = std::min(idle_pause_, timeout);
   if (pause > kShortestPause && !store_->clock()->IsManual()) internal::UncancellableSleep(pause);
   const absl::Duration start = Clock::System()->Monotonic();
   const int64_t previous = checkpoint_;
-  EVENTLOG_RETURN_IF_ERROR(ReadNext(deadline, page, before));
+  EVENTLOG_RETURN_IF_ERROR(ReadNext(deadline, page));
   const bool is_idle = page->empty() && checkpoint_ > previous &&
                        Clock::System()->Monotonic() - start < kLongestPause;
   idle_pause_ =
@@ -101,7 +107,7 @@ absl::Status Subscriber::Poll(absl::Duration timeout, EventPage* page, int64_t b
   return absl::OkStatus();
 }
 
-absl::Status Subscriber::ReadNext(absl::Duration deadline, EventPage* page, int64_t before) {
+absl::Status Subscriber::ReadNext(absl::Duration deadline, EventPage* page) {
   PageReader reader(store_.get(), selectors_, page, PageReader::Mode::kPoll);
   for (;;) {
     if (is_woken_.exchange(false)) {
@@ -112,7 +118,7 @@ absl::Status Subscriber::ReadNext(absl::Duration deadline, EventPage* page, int6
     EVENTLOG_RETURN_IF_ERROR(KeepName());
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t end, store_->topic().EndOffset());
     EVENTLOG_RETURN_IF_ERROR(
-        reader.Read({.after = checkpoint_, .before = before, .limit = options_.max_poll_events}));
+        reader.Read({.after = checkpoint_, .limit = options_.max_poll_events}));
     if (std::exchange(checkpoint_, page->checkpoint()) != page->checkpoint())
       return absl::OkStatus();
     const absl::Duration left = deadline - store_->clock()->Monotonic();

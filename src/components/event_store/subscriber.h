@@ -11,6 +11,8 @@
 
 namespace eventlog::inline v1::event_store_internal {
 
+// Returns the checkpoint that the group has committed, or kStartPosition.
+absl::StatusOr<int64_t> CommittedCheckpoint(Store* store, std::string_view name);
 // Implements EventStore::WaitFor.
 absl::Status AwaitCheckpoint(Store* store, std::string_view name, int64_t position,
                              absl::Duration timeout);
@@ -21,8 +23,7 @@ class Subscriber {
       : store_(std::move(store)), options_(std::move(options)) {}
 
   absl::Status Start();
-  // Returns only the events before the position `before`.
-  absl::Status Poll(absl::Duration timeout, EventPage* page, int64_t before = INT64_MAX);
+  absl::Status Poll(absl::Duration timeout, EventPage* page);
   void Wakeup();
   absl::StatusOr<int> ReadyFd();
   absl::Status Seek(int64_t checkpoint);
@@ -34,7 +35,7 @@ class Subscriber {
   bool is_closed() const { return is_closed_; }
 
  private:
-  absl::Status ReadNext(absl::Duration deadline, EventPage* page, int64_t before);
+  absl::Status ReadNext(absl::Duration deadline, EventPage* page);
   // Makes the descriptor of ReadyFd reflect the checkpoint.
   absl::Status UpdateReadiness();
   absl::Status AwaitRecord(int64_t offset, absl::Duration timeout);

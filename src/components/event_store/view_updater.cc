@@ -4,9 +4,6 @@
 #include <utility>
 
 #include "base/error.h"
-#include "base/text.h"
-#include "event_store/validation.h"
-#include "eventlog/dead_letter.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::event_store_internal {
@@ -14,140 +11,196 @@ namespace {
 
 // While no event matches, the checkpoint in the database may lag by this many positions.
 constexpr int64_t kMaxUnstoredPositions = 10'000;
-constexpr std::size_t kMaxReasonBytes = 4096;
+
+// Returns the events of the commits that end before `position`.
+absl::Span<const EventView> CommitsBefore(absl::Span<const EventView> events, int64_t position) {
+  const auto end = std::ranges::lower_bound(events, position, {}, &EventView::commit_position);
+  return events.first(static_cast<std::size_t>(end - events.begin()));
+}
 
 }  // namespace
 
-ViewUpdater::ViewUpdater(std::shared_ptr<Store> store, const ProjectionOptions& options)
+ViewUpdater::ViewUpdater(std::shared_ptr<Store> store, const ProjectionOptions& options,
+                         ViewCoordinator* coordinator)
     : store_(std::move(store)),
       options_(options),
+      coordinator_(coordinator),
       checkpoint_name_(fmt::format("{}/{}", store_->name(), options.name)),
       has_group_(!options.name.empty() && store_->log().options().open_mode != OpenMode::kReadOnly),
       subscriber_(store_, {.name = has_group_ ? options.name : "",
                            .query = options.query,
                            .max_poll_events = options.max_poll_events}) {}
 
-absl::Status ViewUpdater::Start() {
-  if (has_group_ || (!options_.name.empty() && options_.database == nullptr)) {
+absl::Status ViewUpdater::Start(int64_t unnamed) {
+  if (has_group_ || (!options_.name.empty() && database_ == nullptr)) {
     EVENTLOG_RETURN_IF_ERROR(store_->log().CheckWritable());
   }
-  if (has_group_) EVENTLOG_RETURN_IF_ERROR(CheckNameIsFree());
   EVENTLOG_RETURN_IF_ERROR(subscriber_.Start());
+  Topic dead_letters;
   if (!options_.dead_letter_topic.empty()) {
-    EVENTLOG_ASSIGN_OR_RETURN(dead_letters_, store_->log().OpenTopic(options_.dead_letter_topic));
+    EVENTLOG_ASSIGN_OR_RETURN(dead_letters, store_->log().OpenTopic(options_.dead_letter_topic));
   }
-  if (options_.database == nullptr) return absl::OkStatus();
-  EVENTLOG_ASSIGN_OR_RETURN(stored_, options_.database->Begin(checkpoint_name_));
-  options_.database->Rollback();
-  EVENTLOG_RETURN_IF_ERROR(subscriber_.Seek(stored_));
-  return has_group_ ? subscriber_.Commit() : absl::OkStatus();
+  applier_.emplace(options_, store_->name(), std::move(dead_letters));
+  if (coordinator_ != nullptr) {
+    EVENTLOG_RETURN_IF_ERROR(coordinator_->Announce());
+    return Load();
+  }
+  done_ = unnamed;
+  return subscriber_.Seek(done_);
 }
 
-absl::Status ViewUpdater::CheckNameIsFree() const {
-  EVENTLOG_ASSIGN_OR_RETURN(const auto offsets, store_->log().CommittedOffsets(options_.name));
-  for (const auto& offset : offsets) {
-    if (offset.topic == store_->name()) continue;
-    return Invalid(fmt::format("the name {} is in use for {}; choose another, or delete that group",
-                               options_.name, offset.topic));
+absl::Status ViewUpdater::Load() {
+  applier_->Reset();
+  WriteBatch batch;
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t committed,
+                            CommittedCheckpoint(store_.get(), options_.name));
+  if (database_ == nullptr) {
+    EVENTLOG_RETURN_IF_ERROR(StorePlan(committed, &batch));
+  } else {
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t stored, database_->Begin(checkpoint_name_));
+    const absl::Status status = StorePlan(stored, &batch);
+    if (!status.ok()) database_->Rollback();
+    EVENTLOG_RETURN_IF_ERROR(status);
   }
+  done_ = stored_;
+  const bool is_current = stored_ == committed && batch.size() == 0;
+  EVENTLOG_RETURN_IF_ERROR(is_current ? subscriber_.Seek(stored_) : Advance(stored_, &batch));
+  return coordinator_->Finish();
+}
+
+absl::Status ViewUpdater::StorePlan(int64_t checkpoint, WriteBatch* batch) {
+  std::optional<StoredView> stored;
+  if (database_ != nullptr) {
+    EVENTLOG_ASSIGN_OR_RETURN(stored, database_->LoadClaim(checkpoint_name_));
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(const ViewPlan plan, coordinator_->Plan(checkpoint, stored));
+  stored_ = plan.checkpoint;
+  claim_ = plan.claim;
+  if (const absl::Status reset = plan.resets ? options_.reset(*batch) : absl::OkStatus();
+      !reset.ok()) {
+    return internal::Annotate(reset, "cannot reset the view");
+  }
+  if (database_ == nullptr) return absl::OkStatus();
+  const bool has_claim = !stored.has_value() || (stored->has_checkpoint && stored->claim == claim_);
+  if (has_claim && !plan.resets && stored_ == checkpoint) {
+    database_->Rollback();
+    return absl::OkStatus();
+  }
+  EVENTLOG_RETURN_IF_ERROR(database_->StoreClaim(checkpoint_name_, claim_));
+  EVENTLOG_RETURN_IF_ERROR(WriteUnlessEmpty(batch));
+  return database_->Commit(checkpoint_name_, stored_);
+}
+
+absl::Status ViewUpdater::Update(absl::Duration wait, Progress* progress) {
+  if (subscriber_.checkpoint() != done_) EVENTLOG_RETURN_IF_ERROR(subscriber_.Seek(done_));
+  const absl::Status polled = subscriber_.Poll(wait, &page_);
+  if (ReasonOf(polled) != ErrorReason::kWokenUp) EVENTLOG_RETURN_IF_ERROR(polled);
+  std::optional<int64_t> end = subscriber_.checkpoint();
+  if (coordinator_ != nullptr) {
+    EVENTLOG_ASSIGN_OR_RETURN(end, coordinator_->Admit(done_, *end));
+  }
+  if (!end.has_value()) return Load();
+  progress->is_idle = *end == done_;
+  if (progress->is_idle) return absl::OkStatus();
+  const Events events(page_.begin(), page_.size());
+  const bool is_whole = *end == subscriber_.checkpoint();
+  return ApplyPage(is_whole ? events : CommitsBefore(events, *end + 1), *end, progress);
+}
+
+absl::Status ViewUpdater::ApplyPage(Events events, int64_t checkpoint, Progress* progress) {
+  bool goes_by_commit = false;  // after an error of the database's commit, which names no event
+  for (Events part = events;;) {
+    const bool is_last = part.size() == events.size();
+    EVENTLOG_ASSIGN_OR_RETURN(const Attempt attempt,
+                              Transact(part, is_last ? checkpoint : part.back().commit_position()));
+    const PageApplier::Result& applied = attempt.applied;
+    if (attempt.has_moved) return Load();
+    if (applied.error.ok() && applied.must_repeat) continue;
+    if (applied.error.ok()) {
+      progress->events += applied.events;
+      progress->skipped += applied.skipped;
+      if (is_last) return absl::OkStatus();
+      events.remove_prefix(part.size());
+      part = goes_by_commit ? CommitsBefore(events, events.front().commit_position() + 1) : events;
+      continue;
+    }
+    goes_by_commit |= applied.failed == nullptr;
+    const EventView& failed = applied.failed == nullptr ? part.front() : *applied.failed;
+    const Events earlier =
+        CommitsBefore(part, failed.commit_position() + (applied.failed == nullptr ? 1 : 0));
+    if (earlier.empty() || earlier.size() == part.size()) {
+      Blame(failed, applied, progress);
+      return absl::OkStatus();
+    }
+    part = earlier;
+  }
+}
+
+absl::StatusOr<ViewUpdater::Attempt> ViewUpdater::Transact(Events events, int64_t checkpoint) {
+  const bool has_transaction =
+      database_ != nullptr && (!events.empty() || checkpoint - stored_ > kMaxUnstoredPositions);
+  if (has_transaction) {
+    EVENTLOG_ASSIGN_OR_RETURN(const bool is_unchanged, BeginIfUnchanged());
+    if (!is_unchanged) return Attempt{.has_moved = true};
+  }
+  WriteBatch batch;
+  PageApplier::Result applied = applier_->Apply(events, &batch);
+  if (!applied.error.ok() || applied.must_repeat) {
+    if (has_transaction) database_->Rollback();
+    return Attempt{std::move(applied)};
+  }
+  if (has_transaction) {
+    const absl::Status written = WriteUnlessEmpty(&batch);
+    absl::Status status = written.ok() ? database_->Commit(checkpoint_name_, checkpoint) : written;
+    if (!status.ok()) database_->Rollback();
+    const bool blames_events = written.ok() && !events.empty() && !IsRetriable(status);
+    if (!status.ok() && blames_events) return Attempt{{.error = std::move(status)}};
+    EVENTLOG_RETURN_IF_ERROR(status);
+    stored_ = checkpoint;
+  }
+  EVENTLOG_RETURN_IF_ERROR(Advance(checkpoint, &batch));
+  applier_->Forget(checkpoint);
+  return Attempt{std::move(applied)};
+}
+
+absl::StatusOr<bool> ViewUpdater::BeginIfUnchanged() {
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t checkpoint, database_->Begin(checkpoint_name_));
+  const absl::StatusOr<std::optional<StoredView>> view = database_->LoadClaim(checkpoint_name_);
+  const bool has_claim =
+      view.ok() && (!view->has_value() || ((*view)->has_checkpoint && (*view)->claim == claim_));
+  if (has_claim && checkpoint == stored_) return true;
+  database_->Rollback();
+  EVENTLOG_RETURN_IF_ERROR(view);
+  return false;
+}
+
+absl::Status ViewUpdater::Advance(int64_t checkpoint, WriteBatch* batch) {
+  if (subscriber_.checkpoint() != checkpoint) {
+    EVENTLOG_RETURN_IF_ERROR(subscriber_.Seek(checkpoint));
+  }
+  if (has_group_) EVENTLOG_RETURN_IF_ERROR(subscriber_.CommitIn(batch));
+  EVENTLOG_RETURN_IF_ERROR(WriteUnlessEmpty(batch));
+  done_ = checkpoint;
   return absl::OkStatus();
 }
 
-absl::StatusOr<ViewUpdater::Progress> ViewUpdater::Update(absl::Duration wait) {
-  const int64_t previous = checkpoint();
-  EVENTLOG_RETURN_IF_ERROR(subscriber_.Poll(wait, &page_, std::exchange(before_, INT64_MAX)));
-  if (page_.empty() && checkpoint() == previous) return Progress();
-  const bool has_transaction = options_.database != nullptr &&
-                               (!page_.empty() || checkpoint() - stored_ > kMaxUnstoredPositions);
-  if (has_transaction) {
-    EVENTLOG_ASSIGN_OR_RETURN(const int64_t stored, options_.database->Begin(checkpoint_name_));
-    if (stored != stored_) {
-      options_.database->Rollback();
-      return internal::MakeError(
-          ErrorReason::kConflict,
-          fmt::format("the checkpoint in the database has changed from {} to {}", stored_, stored));
-    }
-  }
-  WriteBatch batch;
-  Progress progress;
-  const EventView* const failed = ApplyPage(&batch, &progress);
-  if (failed == nullptr) {
-    EVENTLOG_RETURN_IF_ERROR(Commit(&batch, has_transaction));
-    rejected_.clear();
-    return progress;
-  }
-  if (has_transaction) options_.database->Rollback();
-  progress.events = progress.skipped = 0;
-  HandleFailure(*failed, &progress);
-  EVENTLOG_RETURN_IF_ERROR(subscriber_.Seek(page_[0].position() - 1));
-  return progress;
+absl::Status ViewUpdater::WriteUnlessEmpty(WriteBatch* batch) {
+  if (batch->size() > 0) EVENTLOG_RETURN_IF_ERROR(store_->log().Write(*batch));
+  batch->Clear();
+  return absl::OkStatus();
 }
 
-const EventView* ViewUpdater::ApplyPage(WriteBatch* batch, Progress* progress) {
-  for (const EventView& event : page_) {
-    absl::Status& status = progress->handler_error;
-    if (const auto rejected = rejected_.find(event.position()); rejected != rejected_.end()) {
-      AddDeadLetter(event, rejected->second, batch);
-      ++progress->skipped;
-    } else if (const std::optional<Erasure> erasure = event.erasure(); !erasure.has_value()) {
-      status = options_.apply(event, *batch);
-      ++progress->events;
-    } else if (options_.erase != nullptr) {
-      status = options_.erase(*erasure, *batch);
-    } else {
-      status = Invalid("it is an erasure notice; set ProjectionOptions::erase");
-    }
-    if (!status.ok()) return &event;
-  }
-  return nullptr;
-}
-
-void ViewUpdater::AddDeadLetter(const EventView& event, const absl::Status& why,
-                                WriteBatch* batch) {
-  if (options_.dead_letter_topic.empty()) return;
-  const std::string_view reason = internal::ToStd(why.message()).substr(0, kMaxReasonBytes);
-  batch->Append(dead_letters_, {.value = "",
-                                .headers = {{DeadLetter::kTopic, store_->name()},
-                                            {DeadLetter::kPartition, "0"},
-                                            {DeadLetter::kOffset, std::to_string(event.position())},
-                                            {DeadLetter::kGroup, options_.name},
-                                            {DeadLetter::kMessage, reason}}});
-}
-
-void ViewUpdater::HandleFailure(const EventView& event, Progress* progress) {
-  const absl::Status error = std::exchange(progress->handler_error, {});
-  const EventView& first = *std::find_if(page_.begin(), &event, [&event](const EventView& each) {
-    return each.commit_position() == event.commit_position();
-  });
-  if (&first != page_.begin()) {  // store the earlier commits first
-    before_ = first.position();
-    return;
-  }
-  const bool is_notice = event.erasure().has_value();
-  const bool is_rejected = absl::IsInvalidArgument(error) && !is_notice;
-  if (is_rejected && options_.on_rejection == OnRejection::kSkip) {
-    rejected_[event.position()] = error;
-    return;
-  }
-  progress->is_final = is_notice ? options_.erase == nullptr
-                                 : is_rejected && options_.on_rejection == OnRejection::kStop;
+void ViewUpdater::Blame(const EventView& event, const PageApplier::Result& result,
+                        Progress* progress) const {
+  const bool is_rejected = absl::IsInvalidArgument(result.error);
+  progress->is_final =
+      result.failed != nullptr &&
+      (event.erasure().has_value() ? options_.erase == nullptr
+                                   : is_rejected && options_.on_rejection == OnRejection::kStop);
   progress->handler_error = internal::WithActualOffset(
-      internal::Annotate(error,
+      internal::Annotate(result.error,
                          fmt::format("cannot apply the event at position {}", event.position())),
       event.position());
-}
-
-absl::Status ViewUpdater::Commit(WriteBatch* batch, bool has_transaction) {
-  if (has_transaction) {
-    absl::Status status = batch->size() == 0 ? absl::OkStatus() : store_->log().Write(*batch);
-    if (status.ok()) status = options_.database->Commit(checkpoint_name_, checkpoint());
-    if (!status.ok()) options_.database->Rollback();
-    EVENTLOG_RETURN_IF_ERROR(status);
-    stored_ = checkpoint();
-    batch->Clear();
-  }
-  if (has_group_) EVENTLOG_RETURN_IF_ERROR(subscriber_.CommitIn(batch));
-  return batch->size() == 0 ? absl::OkStatus() : store_->log().Write(*batch);
 }
 
 }  // namespace eventlog::inline v1::event_store_internal

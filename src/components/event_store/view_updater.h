@@ -3,11 +3,13 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
+#include <string>
 
+#include "event_store/page_applier.h"
 #include "event_store/subscriber.h"
+#include "eventlog/internal/view_coordinator.h"
 #include "eventlog/projection.h"
 
 namespace eventlog::inline v1::event_store_internal {
@@ -18,42 +20,54 @@ class ViewUpdater {
   struct Progress {
     int64_t events = 0;
     int64_t skipped = 0;
+    bool is_idle = false;             // nothing was appended
     absl::Status handler_error = {};  // the next Update tries the same event again
     bool is_final = false;            // the projection must stop because of handler_error
   };
 
-  // `options` must outlive this object.
-  ViewUpdater(std::shared_ptr<Store> store, const ProjectionOptions& options);
+  // `options` and `coordinator` must outlive this object. An unnamed projection has no coordinator.
+  ViewUpdater(std::shared_ptr<Store> store, const ProjectionOptions& options,
+              ViewCoordinator* coordinator);
 
-  // Acquires the name, and loads the checkpoint.
-  absl::Status Start();
-  // Continues an unnamed projection, whose checkpoint is stored nowhere.
-  absl::Status Seek(int64_t checkpoint) { return subscriber_.Seek(checkpoint); }
-  // Waits up to `wait` for the next page, and applies it in one transaction.
-  absl::StatusOr<Progress> Update(absl::Duration wait);
+  // Acquires the name, and loads the checkpoint. An unnamed projection continues after `unnamed`.
+  absl::Status Start(int64_t unnamed);
+  // Waits up to `wait` for the next page, and applies it in one transaction unless an event fails.
+  absl::Status Update(absl::Duration wait, Progress* progress);
   bool HoldsName() const { return subscriber_.HoldsName(); }
   void Wakeup() { subscriber_.Wakeup(); }
-  int64_t checkpoint() const { return subscriber_.checkpoint(); }
+  int64_t checkpoint() const { return done_; }
 
  private:
-  // A name is a group of the log, so the projection would stand by for one of another store.
-  absl::Status CheckNameIsFree() const;
-  // Returns the event that a handler has failed to apply, or null.
-  const EventView* ApplyPage(WriteBatch* batch, Progress* progress);
-  void AddDeadLetter(const EventView& event, const absl::Status& why, WriteBatch* batch);
-  void HandleFailure(const EventView& event, Progress* progress);
-  absl::Status Commit(WriteBatch* batch, bool has_transaction);
+  using Events = absl::Span<const EventView>;
+  struct Attempt {
+    PageApplier::Result applied = {};
+    bool has_moved = false;  // another process has changed the checkpoint or the claim
+  };
+
+  // Takes the claim, and resets the view if that is due.
+  absl::Status Load();
+  absl::Status StorePlan(int64_t checkpoint, WriteBatch* batch);
+  absl::Status ApplyPage(Events events, int64_t checkpoint, Progress* progress);
+  absl::StatusOr<Attempt> Transact(Events events, int64_t checkpoint);
+  // Begins a transaction. Returns false if the checkpoint or the claim is no longer ours.
+  absl::StatusOr<bool> BeginIfUnchanged();
+  // Stores the checkpoint in the group, atomically with `batch`.
+  absl::Status Advance(int64_t checkpoint, WriteBatch* batch);
+  absl::Status WriteUnlessEmpty(WriteBatch* batch);
+  void Blame(const EventView& event, const PageApplier::Result& result, Progress* progress) const;
 
   const std::shared_ptr<Store> store_;
   const ProjectionOptions& options_;
+  ViewDatabase* const database_ = options_.database.get();
+  ViewCoordinator* const coordinator_;
   const std::string checkpoint_name_;  // in the database
   const bool has_group_;               // a read-only log has none
   Subscriber subscriber_;
-  Topic dead_letters_;
+  std::optional<PageApplier> applier_;
   EventPage page_;
+  int64_t done_ = kStartPosition;
   int64_t stored_ = kStartPosition;  // the checkpoint in the database
-  int64_t before_ = INT64_MAX;       // the next page ends before the commit that has failed
-  std::map<int64_t, absl::Status> rejected_;  // the events of the next page to skip, by position
+  ViewClaim claim_;
 };
 
 }  // namespace eventlog::inline v1::event_store_internal

@@ -10,6 +10,12 @@ if(TARGET eventlog_tool AND TARGET eventlog_pipeline AND EVENTLOG_BUILD_KAFKA)
   list(APPEND environment EVENTLOG_CLI=$<TARGET_FILE:eventlog_tool>
     EVENTLOG_JSON_PEER=$<TARGET_FILE:json_peer>)
 endif()
+if(TARGET eventlog_sqlite)
+  add_executable(view_peer view_peer.cc)
+  target_link_libraries(view_peer PRIVATE
+    eventlog::event_store eventlog::sqlite ${EVENTLOG_SQLITE3} eventlog_compile)
+  list(APPEND environment EVENTLOG_VIEW_PEER=$<TARGET_FILE:view_peer>)
+endif()
 if(EVENTLOG_SANITIZE STREQUAL "address")
   # Python is not instrumented, and never frees some of its memory.
   execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libasan.so
@@ -51,7 +57,7 @@ endforeach()
 
 # Independent of the Python version, and of how the module was built.
 if(EVENTLOG_PYTHON AND NOT EVENTLOG_SANITIZE)
-  foreach(file source_package.py event_store_faults.py outbox_faults.py with_cli.py)
+  foreach(file contract_view.py source_package.py event_store_faults.py outbox_faults.py with_cli.py)
     add_test(NAME "python: ${file}" COMMAND ${first} -m pytest -q ${file}
       WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties("python: ${file}" PROPERTIES

@@ -2,7 +2,7 @@
 
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Iterator
-from contextlib import AbstractContextManager, closing, contextmanager, nullcontext
+from contextlib import AbstractContextManager, closing, contextmanager, nullcontext, suppress
 from functools import partial
 from typing import Any, TypeVar
 
@@ -101,6 +101,29 @@ class Link(ABC):
         except HandlerError:
             self.execute("SELECT 1")  # raises if the cause was a broken connection
             raise
+
+    @contextmanager
+    def savepoint(self) -> Iterator[None]:
+        """Inside `begin`: undoes the block's calls if it raises `HandlerError`. Later calls need a savepoint too."""
+        self.execute("SAVEPOINT eventlog_call")
+        try:
+            with self._handing_over() as self._handle:  # a new session, which keeps no undone objects
+                yield
+        except HandlerError:
+            with suppress(HandlerError):  # see `is_usable`
+                self.execute("ROLLBACK TO eventlog_call")
+                self.execute("RELEASE eventlog_call")
+            raise
+        self.execute("RELEASE eventlog_call")
+
+    def is_usable(self) -> bool:
+        """Returns whether the transaction can continue after a savepoint's error. An ORM may have abandoned it."""
+        try:
+            self._flush()
+            self.execute("SELECT 1")
+        except Exception:
+            return False
+        return self.is_open()
 
     def call(
         self, handler: Callable[..., object], *arguments: object, span: AbstractContextManager[object] | None = None

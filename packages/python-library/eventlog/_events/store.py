@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import Any, TypeVar, overload
+from contextlib import closing
+from typing import Any, Required, TypeAlias, TypedDict, TypeVar, Unpack, overload
 
 from eventlog._base.arguments import check_choice, check_name, check_number
 from eventlog._base.errors import Error
 from eventlog._base.time import Duration, to_seconds, to_timeout
 from eventlog._base.waiting import in_thread
-from eventlog._connect.database import Database, open_database
+from eventlog._database.driver import Driver
+from eventlog._database.opening import Database, open_database
 from eventlog._events import json_codec
 from eventlog._events.aggregates import Aggregates, Definition
+from eventlog._events.checkpoints import Checkpoint
 from eventlog._events.event import (
     ANY_STREAM,
     CommandResult,
@@ -26,15 +29,49 @@ from eventlog._events.event import (
     to_metadata,
     to_query,
 )
-from eventlog._events.projection import Handlers, Projection
+from eventlog._events.page_applier import Handlers
+from eventlog._events.projection import Projection
+from eventlog._events.selection import A, B, C, D, E, F, G, H, Tags
 from eventlog._events.store_state import StoreState, check_is_plain, to_command_id
 from eventlog._events.subscription import Settings, Subscription
 from eventlog._events.transaction import Transaction, run_handler
+from eventlog._events.view_updater import Definition as ViewDefinition
 
 _T = TypeVar("_T")
 
 _NO_LIMIT = 2**63 - 1
 _PAGE_EVENTS = 1000
+_MAX_VERSION = 2**31 - 1
+
+_Apply: TypeAlias = Callable[[Any, Recorded[_T]], object] | None
+_ApplyPage: TypeAlias = Callable[[Any, list[Recorded[_T]]], object] | None
+
+
+class _ReadOptions(TypedDict, total=False):
+    stream: str
+    tags: Tags
+    after: int
+    before: int | None
+    limit: int | None
+    backwards: bool
+
+
+class _SubscribeOptions(TypedDict, total=False):
+    stream: str
+    tags: Tags
+    after: int | None
+    checkpoint: Any
+    standby: bool
+    on_erase: Callable[[Erasure], object] | None
+    timeout: Duration | None
+    page_size: int
+
+
+class _ViewOptions(TypedDict, total=False):
+    database: Required[Database]
+    erase: Callable[[Any, Erasure], object] | None
+    reset: Callable[[Any], object] | None
+    version: int
 
 
 class EventStore:
@@ -96,7 +133,7 @@ class EventStore:
         self,
         *events: object,
         stream: str | None = None,
-        tags: Iterable[str] = (),
+        tags: Tags = (),
         command_id: str | None = None,
         expected_version: int | None = None,
         fail_if: Iterable[Filter] | Filter | None = None,
@@ -151,33 +188,16 @@ class EventStore:
 
     @overload
     def read(
-        self,
-        kind: type[_T],
-        /,
-        *,
-        stream: str = ...,
-        tags: Iterable[str] = ...,
-        after: int = ...,
-        before: int | None = ...,
-        limit: int | None = ...,
-        backwards: bool = ...,
-    ) -> Iterator[Recorded[_T]]: ...
+        self, a: type[A], b: type[B] = ..., c: type[C] = ..., d: type[D] = ..., e: type[E] = ..., f: type[F] = ...,
+        g: type[G] = ..., h: type[H] = ..., /, **options: Unpack[_ReadOptions],
+    ) -> Iterator[Recorded[A | B | C | D | E | F | G | H]]: ...  # fmt: skip
     @overload
-    def read(
-        self,
-        *types: Selector,
-        stream: str = ...,
-        tags: Iterable[str] = ...,
-        after: int = ...,
-        before: int | None = ...,
-        limit: int | None = ...,
-        backwards: bool = ...,
-    ) -> Iterator[Recorded[Any]]: ...
+    def read(self, *types: Selector, **options: Unpack[_ReadOptions]) -> Iterator[Recorded[Any]]: ...
     def read(
         self,
         *types: Selector,
         stream: str = ANY_STREAM,
-        tags: Iterable[str] = (),
+        tags: Tags = (),
         after: int = -1,
         before: int | None = None,
         limit: int | None = None,
@@ -193,12 +213,21 @@ class EventStore:
         """Returns the position of the stream's last event or of a later erasure that changed the stream, or `NEW`."""
         return self._state.native.version(check_name(stream, "stream"))
 
+    @overload
+    def subscribe(
+        self, name: str | None, a: type[A], b: type[B] = ..., c: type[C] = ..., d: type[D] = ..., e: type[E] = ...,
+        f: type[F] = ..., g: type[G] = ..., h: type[H] = ..., /, **options: Unpack[_SubscribeOptions],
+    ) -> Subscription[A | B | C | D | E | F | G | H]: ...  # fmt: skip
+    @overload
+    def subscribe(
+        self, name: str | None, *types: Selector, **options: Unpack[_SubscribeOptions]
+    ) -> Subscription[Any]: ...
     def subscribe(
         self,
         name: str | None,
         *types: Selector,
         stream: str = ANY_STREAM,
-        tags: Iterable[str] = (),
+        tags: Tags = (),
         after: int | None = None,
         checkpoint: Any = None,
         standby: bool = False,
@@ -228,36 +257,89 @@ class EventStore:
             self._state, Settings(name, query, after, checkpoint, standby, on_erase, to_timeout(timeout), size)
         )
 
+    @overload
+    def projection(
+        self, name: str, a: type[A], b: type[B] = ..., c: type[C] = ..., d: type[D] = ..., e: type[E] = ...,
+        f: type[F] = ..., g: type[G] = ..., h: type[H] = ..., /, *,
+        apply: _Apply[A | B | C | D | E | F | G | H] = ..., apply_page: _ApplyPage[A | B | C | D | E | F | G | H] = ...,
+        **options: Unpack[_ViewOptions],
+    ) -> Projection: ...  # fmt: skip
+    @overload
+    def projection(
+        self, name: str, *types: str | Filter, apply: _Apply[Any] = ..., apply_page: _ApplyPage[Any] = ...,
+        **options: Unpack[_ViewOptions],
+    ) -> Projection: ...  # fmt: skip
+    @overload
+    def projection(
+        self, name: str, *types: Selector, apply: _Apply[object] = ..., apply_page: _ApplyPage[object] = ...,
+        **options: Unpack[_ViewOptions],
+    ) -> Projection: ...  # fmt: skip
     def projection(
         self,
         name: str,
         *types: Selector,
         database: Database,
-        apply: Callable[[Any, Recorded[Any]], object],
+        apply: _Apply[Any] = None,
+        apply_page: _ApplyPage[Any] = None,
         erase: Callable[[Any, Erasure], object] | None = None,
+        reset: Callable[[Any], object] | None = None,
+        version: int = 1,
     ) -> Projection:
         """Starts a thread that calls `apply(transaction, event)` for each matching event, and `erase` for each erasure.
 
-        The checkpoint is stored in the same transaction. After an exception the event is retried, except that `Reject`
-        skips it and logs an error. Every process can call this; one applies the events, and the others stand by.
-        `database` and the transaction are as for `Log.inbox`.
+        The checkpoint is stored in the same transaction. `apply_page(transaction, events)` instead receives about 1,000
+        events, or after an exception, one at a time. A failing event is retried, except that `Reject` skips it and
+        reports its position in the topic `<name>.dead-letters`. Every process can call this; one applies the events,
+        and the others stand by. `database`, the transaction and `async def` handlers are as for `Log.inbox`.
+
+        reset: `reset(transaction)` empties the view whenever it starts from the first event. version: a higher one
+        rebuilds the view, and processes with a lower one stand by.
         """
-        check_is_plain(apply, "apply")
-        if erase is not None:
-            check_is_plain(erase, "erase")
+        if (handler := apply or apply_page) is None or (apply and apply_page):
+            raise TypeError("pass a function as either apply or apply_page")
+        for argument, function in [("apply", handler), ("erase", erase), ("reset", reset)]:
+            if function is not None and not callable(function):
+                raise TypeError(f"{argument} must be a function, not {function!r}")
+        check_number(version, "version", 1, _MAX_VERSION)
         if self._state.log.is_read_only:
             raise Error("a projection needs a writable log: use subscribe with checkpoint=", "READ_ONLY")
-        return Projection(self._state, open_database(database), name, to_query(types), Handlers(apply, erase))
+        view = ViewDefinition(name, version, to_query(types), Handlers(handler, apply is None, erase), reset)
+        return Projection(self._state, self._open(database), view)
+
+    def rebuild_view(self, name: str, *, version: int | None = None) -> None:
+        """Asks a projection, in whichever process it runs, to call `reset` and to apply all events again.
+
+        The request is durable. `wait_for` and `catch_up` then wait for the rebuilt view. version: the one to build
+        after a rollback; by default the highest that has started. Raises `Error` if no process has started that version
+        ("UNKNOWN_GROUP"), or if it has no `reset` ("CONFIG_MISMATCH").
+        """
+        wanted = 0 if version is None else check_number(version, "version", 1, _MAX_VERSION)
+        self._state.native.rebuild_view(check_name(name, "view"), wanted)
+
+    def drop_view(self, name: str, *, database: Database) -> None:
+        """Deletes the checkpoint, claim, versions and health of a view. The view's own tables remain.
+
+        Raises `Error` ("GROUP_ACTIVE") while a process runs it.
+        """
+        with closing(self._open(database).connect()) as link:
+            self._state.native.drop_view(check_name(name, "view"))
+            Checkpoint(link, self.name, name).drop()
 
     def wait_for(self, name: str, position: int, timeout: Duration | None = None) -> None:
         """Waits until a subscription or projection, in any process, has reached the position. Raises `TimeoutError`."""
         check_number(position, "position", -1)
+        if (work := self._state.log.foreground_work.get(check_name(name, "subscription"))) is not None:
+            work()
         try:
-            self._state.native.wait_for(check_name(name, "subscription"), position, to_timeout(timeout))
+            self._state.native.wait_for(name, position, to_timeout(timeout))
         except Error as error:
             if error.reason != "TIMED_OUT":
                 raise
             raise TimeoutError(str(error)) from None
+
+    async def await_for(self, name: str, position: int, timeout: Duration | None = None) -> None:
+        """As `wait_for`, without blocking the event loop."""
+        await in_thread(self.wait_for, name, position, timeout)
 
     def erase(self, *, stream: str | None = None, tag: str | None = None, within: Duration | None = None) -> int:
         """Erases the events of a stream or of a tag, and returns how many there were. They are invisible at once.
@@ -295,6 +377,9 @@ class EventStore:
     def lags(self) -> dict[str, int]:
         """Returns by how many positions each named subscription or projection is behind."""
         return self._state.native.lags()
+
+    def _open(self, database: Database) -> Driver:
+        return open_database(database, is_test=self._state.log.is_in_memory)
 
     def _read(self, query: Query, after: int, before: int, limit: int, backwards: bool) -> Iterator[Recorded[Any]]:
         is_caught_up = False

@@ -11,8 +11,7 @@ from typing import Any, Generic, NamedTuple, TypeAlias, TypeVar
 from eventlog import _core
 from eventlog._base.errors import Closed, Error, closed, logger
 from eventlog._base.waiting import in_event_loop, in_thread, monotonic, wait, wait_async
-from eventlog._connect.database import dialect_of
-from eventlog._connect.transactions import ConnectionTransactions
+from eventlog._database.connections import borrowed_link
 from eventlog._events.checkpoints import Checkpoint, Moved
 from eventlog._events.event import Erasure, Query, Recorded, to_erasure
 from eventlog._events.store_state import StoreState
@@ -60,9 +59,10 @@ class Subscription(ClosableReader[_core.Subscription], Generic[_T_co]):
         self._settings = settings
         self._view: Checkpoint | None = None
         if settings.connection is not None:
-            is_sqlite = dialect_of(settings.connection) == "sqlite"
-            self._transactions = ConnectionTransactions(settings.connection, is_sqlite=is_sqlite)
-            self._view = Checkpoint(self._transactions, store.name, settings.name or "")
+            self._link = borrowed_link(settings.connection)
+            self._view = Checkpoint(self._link, store.name, settings.name or "")
+            self._coordinator = _core.ViewCoordinator(store.native, settings.name or "", 1, settings.query, False)
+            self._coordinator.announce()
         self._commits = settings.name is not None and not (store.log.is_read_only and self._view is not None)
         self._done: int | None = None  # the checkpoint, once it is known
         self._page: tuple[list[_core.StoredEvent], int] = [], -1
@@ -137,12 +137,13 @@ class Subscription(ClosableReader[_core.Subscription], Generic[_T_co]):
                 yield _Wait(None, min(deadline, monotonic() + _STANDBY_SECONDS))
                 continue
             if self._done is None:
-                self._done = self._usable_view().load()
+                self._done = self._usable_view().load(self._coordinator, None)
+                yield self._coordinator.finish
             held = self._native  # owns the descriptor
             yield self._fetch
             events, checkpoint = self._page
             has_advanced = checkpoint != self._done
-            if self._native is not held:
+            if self._native is not held or self._done is None:
                 continue
             yield from self._deliver(events, checkpoint)
             if events:
@@ -185,7 +186,7 @@ class Subscription(ClosableReader[_core.Subscription], Generic[_T_co]):
 
     def _usable_view(self) -> Checkpoint:
         assert self._view is not None
-        if self._transactions.is_open():
+        if self._link.is_open():
             raise RuntimeError("the connection of checkpoint= has an open transaction: commit it before the loop")
         return self._view
 
@@ -216,7 +217,13 @@ class Subscription(ClosableReader[_core.Subscription], Generic[_T_co]):
             try:
                 if self._commits:
                     native.commit(done)
-                events, checkpoint = self._page = native.poll(done)
+                events, checkpoint = native.poll(done)
+                if self._view is not None:
+                    if (admitted := self._coordinator.admit(done, checkpoint)) is None:
+                        self._done = None
+                        return
+                    events, checkpoint = [each for each in events if each.position <= admitted], admitted
+                self._page = events, checkpoint
                 if not events:
                     if self._commits:
                         native.commit(checkpoint)

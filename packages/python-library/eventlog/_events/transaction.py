@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from typing import Any, ParamSpec, TypeVar, overload
 
 from eventlog import _core
 from eventlog._base.errors import Error
 from eventlog._events.aggregates import Aggregates, Loaded, encode_for, load_in, restarting, store_of
 from eventlog._events.event import ANY_STREAM, NewEvent, Recorded, Selector, encode, is_event, to_query
+from eventlog._events.selection import A, B, C, D, E, F, G, H, Tags
 from eventlog._events.store_state import StoreState
 from eventlog._jobs.task import Task, TrackedTask
 from eventlog._jobs.write import Write, take_contents
@@ -34,14 +35,24 @@ class Transaction:
         self._loaded: dict[tuple[Aggregates[Any], str], Loaded] = {}
 
     @overload
-    def read(self, kind: type[_T], /, *, stream: str = ..., tags: Iterable[str] = ...) -> list[Recorded[_T]]: ...
+    def read(
+        self, a: type[A], b: type[B] = ..., c: type[C] = ..., d: type[D] = ..., e: type[E] = ..., f: type[F] = ...,
+        g: type[G] = ..., h: type[H] = ..., /, *, stream: str = ..., tags: Tags = ...,
+    ) -> list[Recorded[A | B | C | D | E | F | G | H]]: ...  # fmt: skip
     @overload
-    def read(self, *types: Selector, stream: str = ..., tags: Iterable[str] = ...) -> list[Recorded[Any]]: ...
-    def read(self, *types: Selector, stream: str = ANY_STREAM, tags: Iterable[str] = ()) -> list[Recorded[Any]]:
+    def read(self, *types: Selector, stream: str = ..., tags: Tags = ...) -> list[Recorded[Any]]: ...
+    def read(self, *types: Selector, stream: str = ANY_STREAM, tags: Tags = ()) -> list[Recorded[Any]]:
         """Returns the matching events, as for `EventStore.read`. The command starts over if another one is appended."""
         return list(map(Recorded, restarting(self._command.read, to_query(types, stream, tags))))
 
-    def last(self, *types: Selector, stream: str = ANY_STREAM, tags: Iterable[str] = ()) -> Recorded[Any] | None:
+    @overload
+    def last(
+        self, a: type[A], b: type[B] = ..., c: type[C] = ..., d: type[D] = ..., e: type[E] = ..., f: type[F] = ...,
+        g: type[G] = ..., h: type[H] = ..., /, *, stream: str = ..., tags: Tags = ...,
+    ) -> Recorded[A | B | C | D | E | F | G | H] | None: ...  # fmt: skip
+    @overload
+    def last(self, *types: Selector, stream: str = ..., tags: Tags = ...) -> Recorded[Any] | None: ...
+    def last(self, *types: Selector, stream: str = ANY_STREAM, tags: Tags = ()) -> Recorded[Any] | None:
         """Like `read`, but reads only the last matching event."""
         stored = restarting(self._command.last, to_query(types, stream, tags))
         return None if stored is None else Recorded(stored)
@@ -51,7 +62,7 @@ class Transaction:
         stream = aggregates.stream(id)
         return self._load(aggregates, stream).state_after(self._events.get(stream, ()))  # type: ignore[no-any-return]
 
-    def append(self, *events: object, stream: str | None = None, tags: Iterable[str] = ()) -> None:
+    def append(self, *events: object, stream: str | None = None, tags: Tags = ()) -> None:
         """Adds events to the commit. They have `tags` in addition to their own."""
         self._add(encode(events, stream, tags, None, self._metadata))
 
