@@ -65,7 +65,7 @@ std::string_view HealthStateName(HealthReport::State state);
 
 // Returns the health of every runner that has run on this log in any process, sorted by name.
 // Log::DeleteGroup removes a runner that is no longer used. A runner on a read-only log stores
-// nothing, and is not listed. In a guest, blocks like Log::DescribeGroup. DataLoss (kCorruptData),
+// nothing, and is not listed. Does not wait for another process. DataLoss (kCorruptData),
 // Unimplemented (kNewerFormat): a report cannot be decoded.
 [[nodiscard]] absl::StatusOr<std::vector<RunnerHealth>> DescribeHealth(const Log& log);
 

@@ -8,22 +8,6 @@
 
 namespace eventlog::inline v1 {
 
-std::string_view HealthStateName(HealthReport::State state) {
-  switch (state) {
-    case HealthReport::State::kRunning:
-      return "running";
-    case HealthReport::State::kRetrying:
-      return "retrying";
-    case HealthReport::State::kStopped:
-      return "stopped";
-    case HealthReport::State::kClosed:
-      return "closed";
-    case HealthReport::State::kLost:
-      break;
-  }
-  return "lost";
-}
-
 absl::StatusOr<std::vector<RunnerHealth>> DescribeHealth(const Log& log) {
   EVENTLOG_RETURN_IF_ERROR(internal::CheckIsOwnLog(log, "DescribeHealth"));
   internal::Engine* const engine = internal::HandleAccess::State(log).get();

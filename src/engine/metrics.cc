@@ -14,6 +14,7 @@
 #include "base/utf8.h"
 #include "engine/call.h"
 #include "engine/engine.h"
+#include "engine/offsets/runner_health.h"
 #include "engine/topics/topic_state.h"
 #include "fmt/ranges.h"
 
@@ -196,6 +197,30 @@ std::string TextOfConnectors(const std::vector<ConnectorCounts>& connectors) {
   return running.Text() + records.Text() + refused.Text() + backlog.Text() + age.Text();
 }
 
+std::string TextOfRunners(Engine* engine) {
+  const std::vector<RunnerHealth> runners =
+      LoadHealth(engine).value_or(std::vector<RunnerHealth>());
+  if (runners.empty()) return {};
+  Metric stuck("eventlog_runner_stuck", "gauge",
+               "1 if the connector, view or streams application needs attention, in any process.");
+  Metric seconds("eventlog_runner_state_seconds", "gauge",
+                 "How long the runner has been in its state.");
+  Metric failing("eventlog_runner_failing_offset", "gauge",
+                 "The first record that the runner cannot process.");
+  for (const auto& [report, since, lag, is_stuck] : runners) {
+    const std::string name = NameLabel("runner", report.name);
+    stuck.Add({name, NameLabel("kind", report.kind)}, is_stuck ? 1 : 0);
+    seconds.Add({name, NameLabel("state", HealthStateName(report.state)),
+                 NameLabel("reason", report.reason)},
+                std::max<int64_t>(absl::ToInt64Seconds(engine->clock()->Now() - since), 0));
+    if (!is_stuck || report.records.empty()) continue;
+    const FailingRecord& first = report.records.front();
+    failing.Add({name, NameLabel("topic", first.topic), PartitionLabel(first.partition)},
+                first.offset);
+  }
+  return stuck.Text() + seconds.Text() + failing.Text();
+}
+
 std::string TextOfSharing(const Engine& engine) {
   if (engine.role().sharing() == nullptr) return {};
   Metric role("eventlog_shared_owner", "gauge", "1: this process is the owner of the shared log.");
@@ -252,7 +277,7 @@ std::string PrometheusText(Engine* engine) {
   engine->Refresh().IgnoreError();  // stale numbers are better than none
   return TextOfPartitions(engine->topics()) + TextOfGroups(engine) + TextOfHolds(engine) +
          TextOfExpiredJobs(engine) + TextOfConnectors(engine->connectors()->Count()) +
-         TextOfSharing(*engine) + TextOf(*engine->journal()->sync_times()) +
+         TextOfRunners(engine) + TextOfSharing(*engine) + TextOf(*engine->journal()->sync_times()) +
          TextOf(engine->storage().errors()) + poisoned.Text();
 }
 

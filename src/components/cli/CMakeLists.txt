@@ -13,6 +13,7 @@ eventlog_component(cli
     backup_command.cc backup_status_command.cc bench_command.cc consume_as_reader.cc
     consume_command.cc disk_usage.cc dump_command.cc duration_arg.cc group_command.cc
     dead_job_command.cc event_json.cc events_command.cc events_import_command.cc queue_name.cc
+    health_command.cc
     job_command.cc linked_segments.cc maintain_command.cc offset_arg.cc offsets.cc open_log.cc
     output.cc produce_command.cc progress.cc queue_command.cc ready.cc record_filter.cc
     record_format.cc record_printer.cc record_splitter.cc recover_command.cc replica_command.cc

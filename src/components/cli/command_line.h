@@ -30,6 +30,7 @@ void AddReplicaCommands(CLI::App* app, Action* action);
 void AddProduce(CLI::App* app, Action* action);
 void AddConsume(CLI::App* app, Action* action);
 void AddStats(CLI::App* app, Action* action);
+void AddHealth(CLI::App* app, Action* action);
 void AddTop(CLI::App* app, Action* action);
 void AddVerify(CLI::App* app, Action* action);
 void AddDump(CLI::App* app, Action* action);

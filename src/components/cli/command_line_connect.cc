@@ -1,6 +1,7 @@
 // Options and help texts of connect, connector and outbox.
 #include "cli/command_line.h"
 #include "cli/commands.h"
+#include "cli/health_command.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
@@ -21,16 +22,28 @@ void AddConnect(CLI::App* app, Action* action) {
       ->type_name("ADDRESS:PORT");
 }
 
-void AddConnectorRedrive(CLI::App* app, Action* action) {
-  static QueueRedriveCommand command = {.is_connector = true};
-  const std::string example = "Example:\n  eventlog connector redrive shop shipping";
+void AddConnectorAdopt(CLI::App* connector, Action* action) {
+  static RunnerCommand command;
   CLI::App* sub = AddLogCommand(
-      AddCommandGroup(app, "connector", "Redrive the dead letters of a connector", example),
-      "redrive", "Retry the dead letters of a connector",
+      connector, "adopt", "Move the table of an outbox, an inbox or a view to this log",
+      "Use it if NAME rejects its table, because that belongs to another log or has lost\n"
+      "its position. NAME then continues at the position that this log stores, or from\n"
+      "the start, and the other log is rejected instead. It must have been started once.\n"
+      "Example:\n  eventlog connector adopt shop billing",
+      RunConnectorAdopt, &command, action);
+  sub->add_option("NAME", command.name, "Name, as `eventlog health` lists it")
+      ->required()
+      ->check(NotEmpty());
+}
+
+void AddConnectorRedrive(CLI::App* connector, Action* action) {
+  static QueueRedriveCommand command = {.is_connector = true};
+  CLI::App* sub = AddLogCommand(
+      connector, "redrive", "Retry the dead letters of a connector",
       "A sink receives its dead letters again as soon as it runs, and no other consumer does. The\n"
       "dead letters of a source are appended to their topics. If one cannot be moved, it is\n"
-      "reported and kept, and the exit code is 1.\n" +
-          example,
+      "reported and kept, and the exit code is 1.\n"
+      "Example:\n  eventlog connector redrive shop shipping",
       RunQueueRedrive, &command, action);
   sub->add_option("NAME", command.queue, "Connector name")->required();
   sub->add_option("--from", command.from, "Dead-letter topic (default: NAME.dead-letters)")
@@ -54,7 +67,14 @@ void AddOutboxSchema(CLI::App* app, Action* action) {
 
 void AddConnectorCommands(CLI::App* app, Action* action) {
   AddConnect(app, action);
-  AddConnectorRedrive(app, action);
+  CLI::App* connector =
+      AddCommandGroup(app, "connector", "Redrive a connector's dead letters, or adopt its table",
+                      "`eventlog health` shows the state of the connectors.\n"
+                      "Examples:\n"
+                      "  eventlog connector redrive shop shipping\n"
+                      "  eventlog connector adopt shop billing");
+  AddConnectorRedrive(connector, action);
+  AddConnectorAdopt(connector, action);
   AddOutboxSchema(app, action);
 }
 

@@ -127,9 +127,10 @@ void AddEventsCommands(CLI::App* app, Action* action) {
       AddLogCommand(events, "list", "List the event stores",
                     "Example:\n  eventlog events list shop", RunEventsList, &command, action),
       &command.json);
-  AddJsonFlag(add("describe", "Show the head, unfinished erasures and the lag of projections",
-                  "Exits with 1 if an erasure is overdue.\n", RunEventsDescribe),
-              &command.json);
+  AddJsonFlag(
+      add("describe", "Show the head, unfinished erasures and the health of projections",
+          "Exits with 1 if an erasure is overdue or a projection is stuck.\n", RunEventsDescribe),
+      &command.json);
   AddEventNames<NameQuery::Kind::kStream>(events, "streams", action);
   AddEventNames<NameQuery::Kind::kType>(events, "types", action);
   AddEventNames<NameQuery::Kind::kTag>(events, "tags", action);

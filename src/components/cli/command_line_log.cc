@@ -1,10 +1,11 @@
-// Options and help texts of stats, top, verify, dump, recover, maintain and bench, which operate on
-// a whole log or its files.
+// Options and help texts of stats, health, top, verify, dump, recover, maintain and bench, which
+// operate on a whole log or its files.
 #include <limits>
 #include <map>
 
 #include "cli/command_line.h"
 #include "cli/commands.h"
+#include "cli/health_command.h"
 
 namespace eventlog::inline v1::cli {
 
@@ -16,6 +17,21 @@ void AddStats(CLI::App* app, Action* action) {
                                 "  eventlog stats shop\n"
                                 "  eventlog stats shop --json",
                                 RunStats, &command, action);
+  AddJsonFlag(sub, &command.json);
+}
+
+void AddHealth(CLI::App* app, Action* action) {
+  static RunnerCommand command;
+  CLI::App* sub = AddLogCommand(
+      app, "health", "Show which connector, view or streams application is stuck, and why",
+      "Lists those of all processes, including outbox relays and inboxes. Exits with 1\n"
+      "if one is stuck: it is retrying or has stopped, or no process runs it although\n"
+      "records are waiting. Works while another process has the log open.\n"
+      "Examples:\n"
+      "  eventlog health shop\n"
+      "  eventlog health shop billing --json",
+      RunHealth, &command, action);
+  sub->add_option("NAME", command.name, "Show only this one (default: all)")->check(NotEmpty());
   AddJsonFlag(sub, &command.json);
 }
 

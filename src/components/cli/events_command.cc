@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "cli/duration_arg.h"
 #include "cli/event_json.h"
+#include "cli/health_command.h"
 #include "cli/open_log.h"
 #include "cli/result.h"
 #include "cli/table.h"
@@ -80,6 +81,23 @@ absl::Status ReportMatches(const EventStore& store, const std::vector<Erasure>& 
   return absl::OkStatus();
 }
 
+// A view that has committed nothing yet is included, unless it names another store.
+absl::StatusOr<std::vector<RunnerHealth>> ViewsOf(const Log& log, const std::string& store) {
+  EVENTLOG_ASSIGN_OR_RETURN(std::vector<RunnerHealth> runners, DescribeHealth(log));
+  std::vector<RunnerHealth> views;
+  for (RunnerHealth& runner : runners) {
+    if (runner.report.kind != "view") continue;
+    EVENTLOG_ASSIGN_OR_RETURN(const auto offsets, log.CommittedOffsets(runner.report.name));
+    const auto is_of_store = [&store](const auto& each) { return each.topic == store; };
+    const auto& records = runner.report.records;
+    if (offsets.empty() ? std::all_of(records.begin(), records.end(), is_of_store)
+                        : std::any_of(offsets.begin(), offsets.end(), is_of_store)) {
+      views.push_back(std::move(runner));
+    }
+  }
+  return views;
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunEventsList(const EventsCommand& command, Output* output) {
@@ -103,9 +121,15 @@ absl::StatusOr<int> RunEventsDescribe(const EventsCommand& command, Output* outp
     table.Add({each.name, std::to_string(each.checkpoint), std::to_string(each.lag)});
   }
   if (!table.empty()) report += "\n" + table.ToString();
-  if (command.json) report = JsonReport(text::JsonOfStore(store, subscriptions));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto views, ViewsOf(opened.log, command.store));
+  report += TextOfStuck(views);
+  if (command.json) {
+    nlohmann::ordered_json json = text::JsonOfStore(store, subscriptions);
+    json["views"] = JsonOfRunners(views);
+    report = JsonReport(json);
+  }
   EVENTLOG_RETURN_IF_ERROR(output->Append(report));
-  if (store.overdue_erasures.empty()) return kExitGood;
+  if (store.overdue_erasures.empty()) return IsAnyStuck(views) ? kExitFailed : kExitGood;
   Note("erased events are still on disk; run eventlog events finish-erasures");
   return kExitFailed;
 }

@@ -84,6 +84,7 @@ int Main(int argc, char** argv) {
   AddEventsCommands(&app, &action);
   AddReplicaCommands(&app, &action);
   AddStats(&app, &action);
+  AddHealth(&app, &action);
   AddTop(&app, &action);
   AddVerify(&app, &action);
   AddDump(&app, &action);

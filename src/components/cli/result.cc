@@ -15,7 +15,7 @@ std::string Describe(const absl::Status& status) {
     text +=
         "; stop that process, or use a read-only command: topic list, topic describe, group list, "
         "group describe, queue list, queue describe, queue count, queue jobs, queue job, "
-        "queue dead, replica status, stats, top, console, verify, "
+        "queue dead, replica status, stats, health, top, console, verify, "
         "dump, backup, backup-status, mirror, consume without --group, and serve --read-only";
   }
   return text;

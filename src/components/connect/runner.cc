@@ -17,6 +17,14 @@ namespace {
 constexpr absl::Duration kPollInterval = absl::Milliseconds(100);
 constexpr absl::Duration kAdoptionCheckInterval = absl::Seconds(1);
 
+// A sink may commit the log start offset without having stored a record.
+bool IsPastLogStart(const Log& log, const TopicPartitionOffset& offset) {
+  const absl::StatusOr<TopicDescription> topic = log.DescribeTopic(offset.topic);
+  const auto number = static_cast<std::size_t>(offset.partition);
+  return topic.ok() && number < topic->partitions.size() &&
+         offset.offset > topic->partitions[number].watermarks.log_start_offset;
+}
+
 SupervisorOptions SupervisionOf(const ConnectorTask& task, const ConnectorOptions& options,
                                 Clock* clock) {
   using Driver = SupervisorOptions::Driver;
@@ -106,8 +114,9 @@ absl::Status ConnectorRunner::Open() {
                 [](const auto& offset) { return offset.topic == kSinkStateTopic; });
   EVENTLOG_ASSIGN_OR_RETURN(const std::string position, StoredPosition(&log_, name_));
   context.has_position =
-      !position.empty() || std::any_of(context.offsets.begin(), context.offsets.end(),
-                                       [](const auto& offset) { return offset.offset > 0; });
+      !position.empty() ||
+      std::any_of(context.offsets.begin(), context.offsets.end(),
+                  [this](const auto& offset) { return IsPastLogStart(*log_, offset); });
   task_->Initialize(context);
   EVENTLOG_RETURN_IF_ERROR(transfer_->Open(&member_));
   return context.is_adopting ? EndAdoption(*log_, name_) : absl::OkStatus();

@@ -8,6 +8,7 @@
 
 #include "backup/replica_state.h"
 #include "base/error.h"
+#include "engine/offsets/log_lineage.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "format/file_names.h"
 
@@ -111,6 +112,7 @@ absl::Status ReplicaNode::Start(Engine* engine) {
           if (const auto node = weak.lock(); node != nullptr) node->OnRequest(request, response);
         }));
   }
+  StoreLineageSoon(engine);
   slow_->RunNow(coordinate_task_);
   pulls_->RunNow(follow_task_);
   slow_->RunNow(status_task_);

@@ -18,6 +18,7 @@
 #include "eventlog/log.h"
 #include "eventlog/random.h"
 #include "io/absolute_path.h"
+#include "io/directory_lock.h"
 #include "io/free_descriptors.h"
 #include "io/posix_file_system.h"
 
@@ -90,6 +91,10 @@ bool HasFreeDescriptors(int /*count*/) { return true; }
 void ClosePosixDirectory(FileSystem* /*file_system*/) {}
 
 absl::StatusOr<std::unique_ptr<FileSystem>> PosixFilesOf(const std::string& /*directory*/) {
+  return NoFiles();
+}
+
+absl::StatusOr<std::optional<std::string>> FindPosixLockHolder(const std::string& /*path*/) {
   return NoFiles();
 }
 

@@ -2,6 +2,7 @@
 // log that first stored the note, so a backup of that log from before the note has it too.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -29,6 +30,19 @@ inline absl::Status StoreLineage(Engine* engine) {
                                        .metadata = engine->log_id().ToBase64()};
     return mutations.ChangeNotes(kLineageGroup, {&note, 1});
   });
+}
+
+// For a replica, whose own ID is not the lineage: checks periodically until the note exists, and
+// stores it if this is the leader and the log has a topic. The backups and read-only opens of all
+// replicas then have it, even if no process has asked the leader for it. Needs no Call.
+inline void StoreLineageSoon(Engine* engine) {
+  static constexpr absl::Duration kInterval = absl::Seconds(10);
+  const auto task = std::make_shared<Scheduler::TaskId>();
+  *task = engine->scheduler()->Add([engine, task] {
+    if (!engine->applier().IsEmpty()) StoreLineage(engine).IgnoreError();
+    if (!StoredLineage(engine).has_value()) engine->scheduler()->Schedule(*task, kInterval);
+  });
+  engine->scheduler()->Schedule(*task, kInterval);
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/text.h"
 #include "base/utf8.h"
 #include "engine/engine.h"
 #include "engine/topics/topic_state.h"
@@ -57,6 +58,10 @@ HealthReport WithoutDetails(HealthReport report) {
   return report;
 }
 
+bool ClaimsRunner(RunnerState state) {
+  return state == RunnerState::kRunning || state == RunnerState::kRetrying;
+}
+
 // Whether the note was written since the last open, failover or change of the leader.
 bool IsOfThisEpoch(Engine* engine, const OffsetCommitValue& note) {
   const auto topic = engine->topics().Find(kConsumerOffsetsTopic);
@@ -84,28 +89,26 @@ std::optional<HealthNote> NextNote(Engine* engine, const HealthReport& report) {
   return may_stay ? std::nullopt : std::optional(next);
 }
 
-// Only the process that writes the log knows the members of a group. Other roles can tell only that
-// this process has been replaced or has exited.
-absl::StatusOr<bool> HasRunner(Engine* engine, const CommittedOffset& note, RunnerState state) {
+absl::Status WriteHealthNote(Engine* engine, const std::string& name, const HealthNote& note) {
+  const TopicPartitionOffset change = {.topic = std::string(kHealthNote),
+                                       .metadata = EncodeHealthNote(note)};
+  return engine->Mutate([&](auto& mutations) { return mutations.ChangeNotes(name, {&change, 1}); });
+}
+
+// Only the process that writes the log knows the members of a group. The other roles rely on its
+// MarkLostRunners, and detect that it has been replaced or has exited.
+bool HasRunner(Engine* engine, const CommittedOffset& note, RunnerState state) {
   const Role role = engine->role().get();
-  if (role == Role::kWriter || role == Role::kGuest) {
-    const auto group =
-        engine->Mutate([&](auto& mutations) { return mutations.DescribeGroup(note.key.group); });
-    if (absl::IsNotFound(group.status())) return false;
-    EVENTLOG_RETURN_IF_ERROR(group.status());
-    return !group->members.empty();
-  }
-  const bool has_left = state == RunnerState::kClosed || state == RunnerState::kLost;
-  if (has_left || !IsOfThisEpoch(engine, note.value)) return false;
-  if (role == Role::kFollower) return true;
+  if (role == Role::kWriter) return engine->offsets()->IsActive(note.key.group);
+  if (!ClaimsRunner(state) || !IsOfThisEpoch(engine, note.value)) return false;
+  if (role != Role::kReader) return true;
   const auto holder = FindPosixLockHolder(engine->options().directory);
   return !holder.ok() || holder->has_value();
 }
 
 // Counts the partitions in which the group has an offset, and those of the topics that it holds.
-// Returns nullopt if there are none.
-std::optional<int64_t> LagOfRunner(Engine* engine, const Holds& holds, const std::string& group) {
-  std::optional<int64_t> lag;
+int64_t LagOfRunner(Engine* engine, const Holds& holds, const std::string& group) {
+  int64_t lag = 0;
   const TopicConfig without_named_groups;
   for (const auto& [name, topic] : engine->topics().all()) {
     if (IsReservedTopic(name)) continue;
@@ -118,23 +121,26 @@ std::optional<int64_t> LagOfRunner(Engine* engine, const Holds& holds, const std
       if (!committed.has_value() && !is_held) continue;
       const Watermarks ends = partition->watermarks();
       const int64_t next = std::max(committed ? committed->offset : 0, ends.log_start_offset);
-      lag = lag.value_or(0) + std::max<int64_t>(ends.high_watermark - next, 0);
+      lag += std::max<int64_t>(ends.high_watermark - next, 0);
     }
   }
   return lag;
 }
 
-// Corrects the stored report by whether a process runs the runner now.
-void Judge(bool has_runner, RunnerHealth* health) {
+// Corrects the stored report by whether a process runs the runner now, and can store reports.
+void Judge(bool has_runner, const absl::Status& writable, RunnerHealth* health) {
   HealthReport& report = health->report;
-  const bool claims_runner =
-      report.state == RunnerState::kRunning || report.state == RunnerState::kRetrying;
-  if (has_runner && !claims_runner && report.state != RunnerState::kStopped) {
+  if (has_runner && (report.state == RunnerState::kClosed || report.state == RunnerState::kLost)) {
     report = {report.name, report.kind};  // it has started, and has not reported yet
   }
-  if (!has_runner && claims_runner) report.state = RunnerState::kLost;
+  if (!has_runner && ClaimsRunner(report.state)) report.state = RunnerState::kLost;
+  if (report.state == RunnerState::kRunning && ReasonOf(writable) == ErrorReason::kPoisoned) {
+    report.state = RunnerState::kRetrying;
+    report.error = ReportText(ToStd(writable.message()));
+    report.reason = ErrorReasonName(ErrorReason::kPoisoned);
+  }
   const bool is_source = report.kind == "outbox" || report.kind == "source";
-  if (!is_source && !health->lag.has_value()) health->lag = 0;
+  if (is_source) health->lag.reset();
   if (report.state == RunnerState::kRunning) return;
   health->is_stuck = has_runner || report.state == RunnerState::kStopped ||
                      (is_source ? report.state != RunnerState::kClosed : health->lag > 0);
@@ -149,27 +155,58 @@ absl::Status StoreHealth(Engine* engine, const HealthReport& report) {
   EVENTLOG_RETURN_IF_ERROR(engine->Refresh());  // a guest may not have read its last report yet
   const std::optional<HealthNote> note = NextNote(engine, report);
   if (!note.has_value()) return absl::OkStatus();
-  const TopicPartitionOffset change = {.topic = std::string(kHealthNote),
-                                       .metadata = EncodeHealthNote(*note)};
-  EVENTLOG_RETURN_IF_ERROR(engine->Mutate([&](auto& mutations) {
-    return mutations.ChangeNotes(report.name, {&change, 1});
-  }));
+  EVENTLOG_RETURN_IF_ERROR(WriteHealthNote(engine, report.name, *note));
   return engine->Refresh();
+}
+
+void MarkLostRunners(Engine* engine) {
+  for (const CommittedOffset& note : engine->offsets()->Notes()) {
+    // After a failover, the guests may still rejoin. Their old reports count as lost anyway.
+    if (note.key.topic != kHealthNote || !IsOfThisEpoch(engine, note.value)) continue;
+    absl::StatusOr<HealthNote> stored = DecodeHealthNote(note.value.metadata);
+    if (!stored.ok() || !ClaimsRunner(stored->report.state)) continue;
+    const ShortMembership no_runner(engine->offsets(), note.key.group);
+    if (!no_runner.status().ok() || engine->offsets()->Committed(note.key) != note.value) continue;
+    stored->report.state = RunnerState::kLost;
+    WriteHealthNote(engine, note.key.group, *stored).IgnoreError();  // the log is poisoned
+  }
 }
 
 absl::StatusOr<std::vector<RunnerHealth>> LoadHealth(Engine* engine) {
   std::vector<RunnerHealth> all;
   const Holds holds(engine->offsets(), engine->shares());
+  const absl::Status writable =
+      engine->Mutate([](auto& mutations) { return mutations.CheckWritable(); });
   for (const CommittedOffset& note : engine->offsets()->Notes()) {
     if (note.key.topic != kHealthNote) continue;
     EVENTLOG_ASSIGN_OR_RETURN(HealthNote stored, DecodeHealthNote(note.value.metadata));
-    EVENTLOG_ASSIGN_OR_RETURN(const bool has_runner, HasRunner(engine, note, stored.report.state));
+    const bool has_runner = HasRunner(engine, note, stored.report.state);
     stored.report.name = note.key.group;
     all.push_back({std::move(stored.report), absl::FromUnixMillis(stored.since_ms),
                    LagOfRunner(engine, holds, note.key.group)});
-    Judge(has_runner, &all.back());
+    Judge(has_runner, writable, &all.back());
   }
   return all;
 }
 
 }  // namespace eventlog::inline v1::internal
+
+namespace eventlog::inline v1 {
+
+std::string_view HealthStateName(HealthReport::State state) {
+  switch (state) {
+    case HealthReport::State::kRunning:
+      return "running";
+    case HealthReport::State::kRetrying:
+      return "retrying";
+    case HealthReport::State::kStopped:
+      return "stopped";
+    case HealthReport::State::kClosed:
+      return "closed";
+    case HealthReport::State::kLost:
+      break;
+  }
+  return "lost";
+}
+
+}  // namespace eventlog::inline v1

@@ -16,4 +16,8 @@ class Engine;
 absl::Status StoreHealth(Engine* engine, const HealthReport& report);
 absl::StatusOr<std::vector<RunnerHealth>> LoadHealth(Engine* engine);
 
+// In the owner, stores kLost for the runners that no process runs any more, so that other processes
+// can tell. Call it in a scheduler task after a guest has left.
+void MarkLostRunners(Engine* engine);
+
 }  // namespace eventlog::inline v1::internal

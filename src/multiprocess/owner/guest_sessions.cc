@@ -3,9 +3,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/offsets/runner_health.h"
 #include "format/file_names.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
+
+GuestSessions::GuestSessions(const SessionsEnvironment& environment)
+    : server_(environment),
+      jobs_(environment.engine, environment.jobs_wake),
+      mark_lost_task_(environment.engine->scheduler()->Add(
+          [engine = environment.engine] { MarkLostRunners(engine); })) {}
 
 void GuestSessions::AwaitReconnects(absl::Duration deadline, std::function<void()> resume) {
   awaited_.emplace(JournalDirectory(server_.engine->options().directory));
@@ -82,6 +89,7 @@ void GuestSessions::Drop(Connection* connection) {
   if (connection->state != nullptr) by_guest_.erase(connection->guest);
   server_.count->store(size());
   connections_.erase(connection->channel.id());
+  server_.engine->scheduler()->Schedule(mark_lost_task_, absl::ZeroDuration());
 }
 
 void GuestSessions::Resume(int64_t guest) {

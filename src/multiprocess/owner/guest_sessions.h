@@ -34,8 +34,7 @@ struct SessionsEnvironment {
 // Guarded by the GuestServer's lock. Times are on the system's monotonic clock.
 class GuestSessions {
  public:
-  explicit GuestSessions(const SessionsEnvironment& environment)
-      : server_(environment), jobs_(environment.engine, environment.jobs_wake) {}
+  explicit GuestSessions(const SessionsEnvironment& environment);
 
   // Calls `resume` once the previous owner's guests have reconnected, or at `deadline`.
   void AwaitReconnects(absl::Duration deadline, std::function<void()> resume);
@@ -82,6 +81,7 @@ class GuestSessions {
 
   const SessionsEnvironment server_;
   JobDispatcher jobs_;
+  const Scheduler::TaskId mark_lost_task_;
   std::map<uint64_t, Connection> connections_;  // by ID
   std::map<int64_t, Connection*> by_guest_;     // those that have a state
   std::set<int64_t> changed_;                   // guests that may have a notification
