@@ -31,6 +31,10 @@ class DjangoDriver(Driver):
     def is_shared(self) -> bool:
         return self.dialect == "sqlite" and connections[self._alias].is_in_memory_db()  # type: ignore[attr-defined]
 
+    def join(self) -> Link | None:
+        wrapper = connections[self._alias]
+        return _JoinedLink(wrapper) if self.dialect == "sqlite" and wrapper.in_atomic_block else None
+
     async def arun(self, transaction: Any, steps: Steps[_T]) -> _T:
         return await sync_to_async(self.run)(transaction, steps)
 
@@ -49,6 +53,22 @@ class DjangoDriver(Driver):
         if self.is_shared:
             link.borrow()
         return link
+
+
+class _JoinedLink(ConnectionLink):
+    """Its transactions are savepoints."""
+
+    def __init__(self, wrapper: Any) -> None:
+        super().__init__(wrapper.connection, OwnLoop())
+        self._alias = wrapper.alias
+
+    @contextmanager
+    def _transaction(self, writes: bool) -> Iterator[None]:
+        with transaction.atomic(using=self._alias):
+            yield
+
+    def _close(self) -> None:
+        pass
 
 
 class _DjangoLink(ConnectionLink):

@@ -16,7 +16,7 @@ class Driver(ABC):
     """Opens connections to one database. Thread-safe."""
 
     dialect: Dialect
-    has_migrations = False  # if so, they create the outbox table
+    has_migrations = False  # if so, the database may become usable for an outbox only when they run
     _engine: Any = None  # of SQLAlchemy
 
     @property
@@ -31,6 +31,13 @@ class Driver(ABC):
         link = within_deadline(self._connect, Link.close)
         link.watch(self.connect)
         return link
+
+    def join(self) -> Link | None:
+        """Returns a link in the calling thread's SQLite transaction, if the driver knows that thread's connection.
+
+        A write on another connection would wait for that transaction, or make it fail with SQLITE_BUSY.
+        """
+        return None
 
     def run(self, transaction: Any, steps: Steps[_T]) -> _T:
         """Runs statements in the application's transaction."""

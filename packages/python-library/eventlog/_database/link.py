@@ -58,6 +58,7 @@ class Link(ABC):
         self._is_active = False  # inside `transaction` or `begin`
         self._has_called = False  # a handler has run in the open transaction
         self._is_borrowed = False
+        self._was_notified = False  # during a statement, perhaps of a commit that it did not see
 
     def watch(self, connect: "Callable[[], Link]") -> None:
         """Makes calls fail if the server vanishes. Only for a connection of PostgreSQL that is not borrowed."""
@@ -151,16 +152,22 @@ class Link(ABC):
             own = self._raw.get_server_pid() if kind == "asyncpg" else self._raw.info.backend_pid
             if self._session is None or self._session["pid"] != own:
                 return False
-            if hasattr(self._raw, "add_notify_handler"):  # psycopg 3 would collect the notifications
-                self._raw.add_notify_handler(lambda notification: None)
+            if kind == "asyncpg":
+                with self._watching():
+                    self._loop.run(self._raw.add_listener(channel, self._note_notification))
+                return True
+            if kind != "psycopg2":
+                self._raw.add_notify_handler(self._note_notification)
             self.execute(f"LISTEN {channel}")
             return True
 
     def wait(self, wake: int, deadline: float) -> bool:
         """Returns whether PostgreSQL has sent something, or `wake` is readable, by the `monotonic` deadline."""
-        if kind_of(self._raw) == "psycopg2":
+        if kind_of(self._raw) == "psycopg2" and self._raw.notifies:
             self._raw.notifies.clear()
-        return wait([wake, self._fileno()], deadline)
+            return True
+        was_notified, self._was_notified = self._was_notified, False
+        return was_notified or wait([wake, self._fileno()], deadline)
 
     def close(self) -> None:
         try:
@@ -197,6 +204,9 @@ class Link(ABC):
     def _denies(self, operation: str | None) -> bool:
         """Returns whether SQLite rejects a handler's BEGIN, COMMIT or ROLLBACK."""
         return True
+
+    def _note_notification(self, *_: object) -> None:
+        self._was_notified = True
 
     def _run(self, step: Statement) -> Rows:
         if self._is_active:

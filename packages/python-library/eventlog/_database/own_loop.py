@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable
+import sys
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from typing import TYPE_CHECKING, TypeVar
 
-from eventlog._base.waiting import in_event_loop
+from eventlog._base.waiting import in_event_loop, in_thread
 
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
@@ -35,3 +37,14 @@ class OwnLoop:
             self.run(self._loop.shutdown_asyncgens())  # also lets closed transports release their sockets
             self._loop.close()
             self._loop = None
+
+
+def off_loop(function: Callable[[], None]) -> None:
+    """Calls a function that blocks. Inside SQLAlchemy's `run_sync`, the event loop keeps running."""
+    if in_event_loop() and "sqlalchemy.ext.asyncio" in sys.modules:
+        from sqlalchemy.exc import MissingGreenlet
+        from sqlalchemy.util import await_only
+
+        with suppress(MissingGreenlet):
+            return await_only(in_thread(function))
+    function()
