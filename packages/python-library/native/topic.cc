@@ -4,6 +4,7 @@
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <mutex>
 #include <utility>
 #include <vector>
@@ -19,15 +20,39 @@ int64_t Append(const Topic& topic, const Draft& draft) {
   return Run([&] { return topic.Append(draft.view()); }).offset;
 }
 
-KeyAndValue ToKeyAndValue(nb::handle item) {
-  if (!nb::isinstance<nb::tuple>(item)) return {nb::none(), item};
-  const auto pair = nb::borrow<nb::tuple>(item);
-  if (pair.size() != 2) throw nb::value_error("a tuple must be a pair of key and value");
-  return {pair[0], pair[1]};
+// An item of Topic.extend. It is smaller than a Draft, because most have no headers.
+struct Item {
+  KeyAndValue contents;
+  std::unique_ptr<const Draft> with_headers = {};
+
+  ProducerRecord view() const {
+    if (with_headers != nullptr) return with_headers->view();
+    return {.key = contents.key.view(), .value = contents.value.view()};
+  }
+};
+
+Item ToItem(nb::handle item) {
+  if (!nb::isinstance<nb::tuple>(item)) return {{nb::none(), item}};
+  const auto fields = nb::borrow<nb::tuple>(item);
+  if (fields.size() == 2) return {{fields[0], fields[1]}};
+  if (fields.size() != 3) {
+    throw nb::value_error("a tuple must be a pair of key and value, or those two and headers");
+  }
+  const nb::object none = nb::none();
+  return {{}, std::make_unique<Draft>(fields[1], fields[0], fields[2], none, none, none)};
+}
+
+std::size_t SizeOf(const ProducerRecord& record) {
+  constexpr std::size_t kHeaderOverheadBytes = 10;
+  std::size_t bytes = record.key.view().size() + record.value.view().size();
+  for (const Header& header : record.headers) {
+    bytes += header.key.size() + header.value.view().size() + kHeaderOverheadBytes;
+  }
+  return bytes;
 }
 
 // Splits the records into as many AppendAll calls as the size limit requires.
-absl::Status AppendInParts(const Topic& topic, const std::vector<KeyAndValue>& records,
+absl::Status AppendInParts(const Topic& topic, const std::vector<Item>& records,
                            std::vector<int64_t>* offsets) {
   constexpr std::size_t kPartBytes = 8 << 20;  // half of LogOptions::max_write_bytes
   constexpr std::size_t kOverheadBytes = 32;   // per record
@@ -37,9 +62,7 @@ absl::Status AppendInParts(const Topic& topic, const std::vector<KeyAndValue>& r
   std::vector<RecordMetadata> stored;
   for (auto next = records.begin(); next != records.end(); part.clear()) {
     for (std::size_t bytes = 0; next != records.end() && bytes < kPartBytes; ++next) {
-      const ProducerRecord& record =
-          part.emplace_back(ProducerRecord{.key = next->key.view(), .value = next->value.view()});
-      bytes += record.key.view().size() + record.value.view().size() + kOverheadBytes;
+      bytes += SizeOf(part.emplace_back(next->view())) + kOverheadBytes;
     }
     EVENTLOG_RETURN_IF_ERROR(topic.AppendAll(part, &stored));
     for (const RecordMetadata& one : stored) offsets->push_back(one.offset);
@@ -48,9 +71,9 @@ absl::Status AppendInParts(const Topic& topic, const std::vector<KeyAndValue>& r
 }
 
 std::vector<int64_t> Extend(const Topic& topic, nb::handle items) {
-  std::vector<KeyAndValue> records;
+  std::vector<Item> records;
   if (nb::isinstance<nb::list>(items)) records.reserve(nb::len(items));
-  for (const nb::handle item : items) records.push_back(ToKeyAndValue(item));
+  for (const nb::handle item : items) records.push_back(ToItem(item));
   std::vector<int64_t> offsets;
   Run([&] { return AppendInParts(topic, records, &offsets); });
   return offsets;

@@ -14,6 +14,7 @@ from eventlog._base.per_process import PerProcess
 from eventlog._base.time import Duration
 from eventlog._base.tracing import traced, tracers
 from eventlog._core import Draft, Record
+from eventlog._topics.items import Item, with_headers
 from eventlog._topics.log_state import LogState
 
 NEW: Final = -1
@@ -69,16 +70,13 @@ class Topic:
         self._last_native = self._native
         return self._last_native.append(draft)
 
-    def extend(self, values: Iterable[Bytes | tuple[Bytes | None, Value]]) -> list[int]:
-        """Appends many values or (key, value) pairs, with one fsync per 8 MiB. Returns their offsets.
+    def extend(self, values: Iterable[Item], *, headers: Headers | None = None) -> list[int]:
+        """Appends many records, with one fsync per 8 MiB. Returns their offsets.
 
-        For atomicity, use `Log.write`. A single `str` or `bytes` instead of a list raises `TypeError`.
+        Each item is a value, (key, value), or (key, value, headers). `headers` are added to every record. For
+        atomicity, use `Log.write`. A single `str` or `bytes` instead of a list raises `TypeError`.
         """
-        if isinstance(values, Bytes):
-            raise TypeError("extend takes a list of values; append takes one")
-        if isinstance(values, Mapping):
-            raise TypeError("extend takes pairs of key and value: pass the mapping's items()")
-        return self._native.extend(values)
+        return self._native.extend(with_headers(values, headers))
 
     def send(
         self,
