@@ -22,15 +22,15 @@ namespace eventlog::inline v1 {
 // Checked by Connector::Start.
 struct PostgresOutboxOptions {
   // The connection string, as for PQconnectdb: "host=/run/postgresql dbname=shop". It must not
-  // contain a password: use libpq's `passfile`. Do not connect through a pooler that shares a
-  // session among several clients.
+  // contain a password: use libpq's `passfile`. It may point to a pooler in any mode but statement.
   std::string connection = {};
-  // The table to which applications add events. The name must not need quoting, and includes the
-  // schema unless that is `public`: "shop.outbox". A missing table is created with
-  // PostgresOutboxSchema.
+  // The table to which applications add events. The name must not need quoting. Unless it includes
+  // a schema, as in "shop.outbox", it follows the connection's search_path. A missing table is
+  // created with PostgresOutboxSchema.
   std::string table = "eventlog_outbox";
   // How often to poll for new events. The commit of an AppendToOutbox also wakes the relay, unless
-  // the server allows prepared transactions. Default 100 ms; 1 ms to 1 min.
+  // the server allows prepared transactions or the relay uses a pooler. Until a row arrives without
+  // such a wakeup, an idle relay polls only once a second. Default 100 ms; 1 ms to 1 min.
   absl::Duration poll_interval = absl::Milliseconds(100);
   // Whether each record gets the header `id`, unless it has one. The ID is unique, and stays the
   // same in mirrors and after a restore, so receivers can deduplicate by it. Default false.
@@ -40,10 +40,12 @@ struct PostgresOutboxOptions {
 // Returns a source for Connector::Start that writes each committed event to the log exactly once,
 // and then deletes its row. If a transaction could see the changes of another, its events come
 // after the other's. The events of one transaction are one Log::Write, up to 1,000 events and 4
-// MiB. Only one connector at a time reads a table; others wait.
+// MiB. The table `eventlog_owners` names the log. The connector of another log reads no row, and
+// reports kWrongLog; see AdoptTable.
 //
-// The database user needs SELECT and DELETE on the table, and SELECT and UPDATE on the sequence
-// TABLE_batches. It needs no replication privilege.
+// The database user needs SELECT and DELETE on the table, SELECT and UPDATE on the sequence
+// TABLE_batches, and SELECT, INSERT and UPDATE on eventlog_owners. It needs no replication
+// privilege.
 std::unique_ptr<SourceTask> PostgresOutbox(PostgresOutboxOptions options);
 
 // Creates the table if it is missing. A relay does that too, but only after Connector::Start has
@@ -56,7 +58,8 @@ std::unique_ptr<SourceTask> PostgresOutbox(PostgresOutboxOptions options);
                                                 std::string_view table = "eventlog_outbox");
 
 // Returns the SQL that creates the table and its related objects, for a migration. It is
-// idempotent. Adding events requires only INSERT on the table.
+// idempotent. A missing table without a schema is created in current_schema(). Adding events
+// requires only INSERT on the table.
 std::string PostgresOutboxSchema(std::string_view table = "eventlog_outbox");
 
 // Returns the SQL that upgrades a table of the first schema (see docs/upgrading.md), after which
@@ -68,8 +71,9 @@ std::string PostgresOutboxUpgrade(std::string_view table = "eventlog_outbox");
 
 // Adds an event with an INSERT in the connection's open transaction. The key determines its
 // partition. Blocks until PostgreSQL responds. InvalidArgument: the table rejects the event, for
-// example because of the topic name (kInvalidOption: the record sets partition, expected_version or
-// expected_offset); Unavailable: the connection was lost; Internal: any other PostgreSQL error.
+// example because of the topic name (kInvalidOption: `table` is invalid, or the record sets
+// partition, expected_version or expected_offset); Unavailable: the connection was lost; Internal:
+// any other PostgreSQL error.
 [[nodiscard]] absl::Status AppendToOutbox(pg_conn* connection, std::string_view topic,
                                           const ProducerRecord& record,
                                           std::string_view table = "eventlog_outbox");

@@ -28,8 +28,8 @@ struct SqliteOutboxOptions {
   // The name of the connector, and of the group that stores its position in the log. Each database
   // needs its own name.
   std::string name = "sqlite-outbox";
-  // How often to poll for events. A commit of any process also wakes the relay, unless the system's
-  // limit of inotify instances is reached. Default 100 ms; 1 ms to 1 min.
+  // How often to poll for events if the system's limit of inotify instances is reached. Otherwise a
+  // commit of any process wakes the relay. Default 100 ms; 1 ms to 1 min.
   absl::Duration poll_interval = absl::Milliseconds(100);
   // As in ConnectorOptions: with `standby`, every worker of a service can open the outbox. One of
   // them relays, and Append works in all. Default false.
@@ -44,28 +44,33 @@ struct SqliteOutboxOptions {
   // then writes to the database, so other writers need a busy timeout and BEGIN IMMEDIATE. Default
   // false.
   bool delete_relayed = false;
+  // False: this process only appends, and leaves the table to the log of another process. Its
+  // connector is closed. Default true.
+  bool relay = true;
 };
 
 // Returns the SQL that creates the outbox table, for a migration. It is idempotent.
 std::string SqliteOutboxSchema();
 
 // Relays the rows of the table `eventlog_outbox` to the log, each exactly once and in commit order.
-// The rows of one transaction may be split across several writes.
+// The rows of one transaction may be split across several writes. The table `eventlog_owners` names
+// the log. The connector of another log reads no row, and reports kWrongLog; see AdoptTable.
 //
 // It syncs the database before it writes to the log, even if the application does not
 // (synchronous=NORMAL), so the log never has an event whose transaction was lost to power loss. By
-// default it never writes to the database, so it causes no SQLITE_BUSY in your code, except while
-// it opens a database that no other connection has open. Thread-safe; movable while no method runs.
+// default it writes to the database only to claim the table, and when the relay of a log in memory
+// stops. So it causes no SQLITE_BUSY in your code, except while it opens a database that no other
+// connection has open. Thread-safe; movable while no method runs.
 // Close your last connection after the outbox, because the outbox cannot do what SQLite does on the
 // last close: move the -wal file into the database.
 class SqliteOutbox {
  public:
-  // Opens the outbox. Creates the table if it is missing, which is its only write, and waits up to
-  // 5 s for other writers. FailedPrecondition: the database is not in WAL mode; or the log's events
-  // do not match the database because one of the two was restored from a backup, and the message
-  // explains how to proceed; or (kGroupActive, without `standby`) the name is in use. NotFound: the
-  // database does not exist. InvalidArgument (kInvalidOption). Other errors as Connector::Start and
-  // Append.
+  // Opens the outbox. Creates and claims the table if necessary, and waits up to 5 s for other
+  // writers. FailedPrecondition: the database is not in WAL mode; or the log's events do not match
+  // the database because the table was dropped or one of the two was restored from a backup, and
+  // the message explains how to proceed; or (kGroupActive, without `standby`) the name is in use.
+  // NotFound: the database does not exist. InvalidArgument (kInvalidOption). Other errors as
+  // Connector::Start and Append.
   [[nodiscard]] static absl::StatusOr<SqliteOutbox> Open(Log& log,
                                                          const SqliteOutboxOptions& options);
 

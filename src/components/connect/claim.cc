@@ -1,6 +1,7 @@
 #include "connect/claim.h"
 
 #include "base/error.h"
+#include "eventlog/lineage.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {
@@ -13,7 +14,18 @@ std::string ClaimsSchema(std::string_view full_name) {
                      full_name);
 }
 
-bool IsMemoryOwner(std::string_view owner) { return owner.starts_with("memory:"); }
+bool IsMemoryOwner(std::string_view owner) { return owner.starts_with(kMemoryLineagePrefix); }
+
+ClaimRequest RequestOf(const TaskContext& context, std::string kind, std::string name,
+                       std::string table) {
+  return {.kind = std::move(kind),
+          .name = std::move(name),
+          .owner = context.lineage,
+          .table = std::move(table),
+          .connector = context.name,
+          .knows_position = context.has_position,
+          .is_adopting = context.is_adopting};
+}
 
 absl::StatusOr<std::optional<StoredClaim>> Claim::Read(SqlConnection& database) const {
   EVENTLOG_ASSIGN_OR_RETURN(const bool exists, database.HasTable(kClaimsTable));

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "connect/sql_connection.h"
+#include "eventlog/connector.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -29,6 +30,9 @@ struct ClaimRequest {
   bool knows_position = false;  // the log has a position past the start
   bool is_adopting = false;
 };
+
+ClaimRequest RequestOf(const TaskContext& context, std::string kind, std::string name,
+                       std::string table);
 
 // What the caller has found in ClaimRequest::table.
 struct TableState {

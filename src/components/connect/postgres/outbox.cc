@@ -3,23 +3,24 @@
 // The source position in the log lists the rows of the last batch, so that they can still be
 // deleted after a crash. Batches are numbered, and both the position and the database store the
 // last number. A mismatch reveals that the log or the database was restored from a backup.
+//
+// The relay keeps no state in its server session except LISTEN, so it works through any pooler.
 #include <algorithm>
-#include <array>
-#include <atomic>
 #include <cstdint>
-#include <functional>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "base/validation_errors.h"
+#include "connect/claim.h"
 #include "connect/postgres/outbox_schema.h"
+#include "connect/postgres/schema.h"
 #include "connect/postgres/session.h"
 #include "eventlog/clock.h"
 #include "eventlog/postgres_outbox.h"
@@ -37,32 +38,14 @@ constexpr int64_t kMaxBatchBytes = 4 << 20;
 // Counting reads the whole table, so the count is estimated in between.
 constexpr absl::Duration kCountInterval = absl::Seconds(5);
 
-// Transactions that NOTIFY commit one at a time. A process therefore notifies only once per
-// kNotifyInterval, and the relay polls frequently for longer than that after each notification.
-constexpr absl::Duration kNotifyInterval = absl::Milliseconds(50);
-constexpr absl::Duration kFastPollTime = absl::Milliseconds(100);
+constexpr absl::Duration kFastPollTime = absl::Milliseconds(100);  // twice kNotifyInterval
 constexpr absl::Duration kFastPollInterval = absl::Milliseconds(10);
-// A transaction that has notified cannot be prepared.
-constexpr char kInsertAndNotify[] =
-    "WITH added AS ({}) SELECT pg_notify('eventlog_outbox', 'OUTBOX') "
-    "WHERE current_setting('max_prepared_transactions') = '0'";
 
 absl::Duration Now() { return Clock::System()->Monotonic(); }
 
-bool IsNotificationDue(const PGconn* connection, std::string_view table) {
-  static std::array<std::atomic<int64_t>, 64> next_ms;  // a collision only delays the relay
-  const char* const database = PQdb(connection);
-  std::atomic<int64_t>& next =
-      next_ms[std::hash<std::string>()(fmt::format("{} {}", database ? database : "", table)) %
-              next_ms.size()];
-  if (absl::ToInt64Milliseconds(Now()) < next) return false;
-  next = absl::ToInt64Milliseconds(Now() + kNotifyInterval);
-  return true;
-}
-
-constexpr char kFindTable[] = "SELECT to_regclass('OUTBOX')::text";
-constexpr char kFindTopicColumn[] =
-    "SELECT 1 FROM pg_attribute WHERE attrelid = to_regclass('OUTBOX') AND attname = 'topic'";
+constexpr char kFindOtherTable[] =
+    "SELECT relnamespace::regnamespace::text FROM pg_class "
+    "WHERE oid = to_regclass($1) AND oid <> to_regclass($2)";
 
 // Query for the next batch. It returns at most $1 rows, and stops once their values total $2 bytes.
 // NUMBER is replaced with the first expression of the table's index.
@@ -85,7 +68,12 @@ WHERE size_before < $2 ORDER BY counted.number, counted.id)";
 constexpr char kDeleteBatch[] = R"(
 WITH gone AS (DELETE FROM OUTBOX AS here USING unnest($2::bigint[], $3::uuid[]) AS given(id, token)
               WHERE here.id = given.id AND here.token = given.token)
-SELECT setval('OUTBOX_batches', $1::bigint)::text, set_config('synchronous_commit', 'off', true))";
+SELECT setval('OUTBOX_batches', $1::bigint)::text)";
+
+// A log in memory notes its last row when it stops, and the next log discards the rows up to that.
+constexpr char kLastRow[] = "SELECT id || ' ' || token FROM OUTBOX ORDER BY id DESC LIMIT 1";
+constexpr char kDiscardRows[] =
+    "DELETE FROM OUTBOX WHERE id <= (SELECT id FROM OUTBOX WHERE id || ' ' || token = $1)";
 
 // A batch of outbox rows. The log stores the last one as the source position, in the form "NUMBER
 // IDS TOKENS".
@@ -133,19 +121,6 @@ absl::StatusOr<Headers> HeadersOf(std::string_view text) {
   return headers;
 }
 
-// `run` executes one statement. The creation fails if another session creates the table first.
-absl::Status CreateIfMissing(std::string_view table,
-                             absl::FunctionRef<absl::StatusOr<Result>(const std::string&)> run) {
-  const auto exists = [&]() -> absl::StatusOr<bool> {
-    EVENTLOG_ASSIGN_OR_RETURN(const Result found, run(ForTable(table, kFindTable)));
-    return PQgetisnull(found.get(), 0, 0) == 0;
-  };
-  EVENTLOG_ASSIGN_OR_RETURN(const bool existed, exists());
-  if (existed) return absl::OkStatus();
-  const absl::Status created = run(PostgresOutboxSchema(table)).status();
-  return created.ok() || exists().value_or(false) ? absl::OkStatus() : created;
-}
-
 class Outbox final : public SourceTask {
  public:
   explicit Outbox(PostgresOutboxOptions options) : options_(std::move(options)) {
@@ -168,52 +143,61 @@ class Outbox final : public SourceTask {
     return errors.Check("PostgresOutboxOptions");
   }
 
+  std::string_view Kind() const override { return "outbox"; }
+
+  void Initialize(const TaskContext& context) override {
+    claim_.Request(internal::RequestOf(context, "outbox", name_.table, name_.table));
+  }
+
   absl::Status Start(std::string_view position) override {
     position_ = std::string(position);
-    EVENTLOG_RETURN_IF_ERROR(session_.Connect(options_.connection));
-    // Use READ COMMITTED, because a schema upgrade rewrites the outbox table, and the table then
-    // appears empty to a transaction with an older snapshot.
-    EVENTLOG_RETURN_IF_ERROR(
-        session_.Execute("SET default_transaction_isolation = 'read committed'; "
-                         "LISTEN eventlog_outbox"));
-    EVENTLOG_RETURN_IF_ERROR(session_.Lock(Statement("outbox OUTBOX")));
-    EVENTLOG_RETURN_IF_ERROR(FindTable());
-    EVENTLOG_RETURN_IF_ERROR(InspectTable());
-    EVENTLOG_ASSIGN_OR_RETURN(batches_, CountBatches());
-    warns_of_other_log_ = position.empty() && batches_ > 0;
+    stored_ = {};
+    if (!position.empty()) {
+      EVENTLOG_ASSIGN_OR_RETURN(stored_, Batch::FromPosition(position));
+    }
+    EVENTLOG_RETURN_IF_ERROR(session_.ConnectPoolable(options_.connection));
+    EVENTLOG_RETURN_IF_ERROR(session_.BeginTransaction());
+    EVENTLOG_RETURN_IF_ERROR(FindSchema());
+    EVENTLOG_RETURN_IF_ERROR(LockTable());
+    EVENTLOG_RETURN_IF_ERROR(ClaimTable());
+    EVENTLOG_RETURN_IF_ERROR(Listen());
+    EVENTLOG_RETURN_IF_ERROR(session_.Execute("COMMIT"));
+    is_started_ = true;
     next_count_ = -absl::InfiniteDuration();
-    if (position.empty()) return absl::OkStatus();
-    EVENTLOG_ASSIGN_OR_RETURN(const Batch last, Batch::FromPosition(position));
-    EVENTLOG_RETURN_IF_ERROR(Compare(last.number));
-    return DeleteBatch(last);
+    last_activity_ = Now();
+    return absl::OkStatus();
   }
 
   absl::Status Poll(absl::Duration timeout, SourceRecords* out) override {
     const absl::Duration end = Now() + timeout;
     out->position = position_;
-    if (std::exchange(warns_of_other_log_, false)) {
-      out->warning = Statement(
-          "this log has no position for the outbox, but OUTBOX has delivered events before; they "
-          "are missing here if the log is new or was restored from a backup");
-    }
-    while (true) {
+    out->warning = std::exchange(warning_, {});
+    do {
+      EVENTLOG_RETURN_IF_ERROR(session_.BeginTransaction());
+      EVENTLOG_RETURN_IF_ERROR(CheckUnchanged());
       EVENTLOG_RETURN_IF_ERROR(Read(out));
       EVENTLOG_RETURN_IF_ERROR(CountRemaining(out));
-      if (!out->records.empty()) return MakeDurable();
-      const absl::Duration left = end - Now();
-      if (left <= absl::ZeroDuration() || !Pause(std::min(left, options_.poll_interval))) {
-        return absl::OkStatus();
-      }
-    }
+      if (!out->records.empty()) return BeginBatch();
+      EVENTLOG_RETURN_IF_ERROR(session_.Execute("COMMIT"));
+    } while (Pause(end));
+    return absl::OkStatus();
   }
 
+  // The commit is asynchronous. The next batch makes it durable. If a crash loses it before that,
+  // Start repeats the deletion.
   absl::Status Commit(std::string_view position) override {
     position_ = std::string(position);
-    EVENTLOG_ASSIGN_OR_RETURN(const Batch last, Batch::FromPosition(position));
-    return DeleteBatch(last);
+    EVENTLOG_ASSIGN_OR_RETURN(stored_, Batch::FromPosition(position));
+    EVENTLOG_RETURN_IF_ERROR(DeleteStoredBatch());
+    return session_.Execute("SET LOCAL synchronous_commit = off; COMMIT");
   }
 
-  void Stop() override { session_.Close(); }
+  void Stop() override {
+    if (std::exchange(is_started_, false) && internal::IsMemoryOwner(claim_.request().owner)) {
+      NoteLastRow().IgnoreError();  // the next log then relays the remaining rows
+    }
+    session_.Close();
+  }
 
   void Wakeup() override {
     session_.Wakeup();
@@ -221,19 +205,80 @@ class Outbox final : public SourceTask {
   }
 
  private:
-  std::string Statement(absl::string_view text) const { return ForTable(options_.table, text); }
+  std::string Statement(absl::string_view text) const {
+    return ForTable(schema_.FullName(name_.table), text);
+  }
 
-  // Creates the outbox table if it is missing. Fails instead if the log has a stored position,
-  // because the table must then have been dropped.
-  absl::Status FindTable() {
-    if (position_.empty()) {
-      return CreateIfMissing(options_.table,
-                             [this](const std::string& sql) { return session_.Query(sql); });
+  absl::Status FindSchema() {
+    if (!name_.schema.empty()) return absl::OkStatus();
+    EVENTLOG_ASSIGN_OR_RETURN(schema_, Schema::Find(&session_, claim_));
+    if (schema_.name().find_first_of(kUnsupportedInSchema) != std::string::npos) {
+      return absl::FailedPreconditionError(
+          fmt::format("an outbox needs a schema whose name contains none of {}, not {}",
+                      kUnsupportedInSchema, schema_.name()));
     }
-    EVENTLOG_ASSIGN_OR_RETURN(const Result found, session_.Query(Statement(kFindTable)));
-    if (PQgetisnull(found.get(), 0, 0) == 0) return absl::OkStatus();
-    return absl::FailedPreconditionError(
-        Statement("the table OUTBOX no longer exists, but this connector has read events from it"));
+    EVENTLOG_ASSIGN_OR_RETURN(const Schema::Rows other,
+                              schema_.Run(kFindOtherTable, {name_.table, Statement("OUTBOX")}));
+    if (other.empty()) return absl::OkStatus();
+    return absl::FailedPreconditionError(fmt::format(
+        "this log has a position in {0}, but appends go to {1}.{2}, which the search_path finds. "
+        "Use the name {0} for the connector and for appends, and move the other table's rows there",
+        Statement("OUTBOX"), other[0][0], name_.table));
+  }
+
+  // Excludes an adoption, and the relay of a copy of this log, until the transaction ends.
+  absl::Status LockTable() {
+    return internal::Annotate(session_
+                                  .Query("SELECT pg_advisory_xact_lock(hashtextextended($1, 0))",
+                                         {Statement("outbox OUTBOX")})
+                                  .status(),
+                              Statement("waiting for another relay to release its lock on OUTBOX"));
+  }
+
+  // Creates the table if necessary, and resumes after the log's position.
+  absl::Status ClaimTable() {
+    using Action = internal::ClaimDecision::Action;
+    EVENTLOG_RETURN_IF_ERROR(schema_.LockClaims());
+    EVENTLOG_ASSIGN_OR_RETURN(const bool exists, schema_.HasTable(name_.table));
+    EVENTLOG_ASSIGN_OR_RETURN(batches_, exists ? CountBatches() : 0);
+    EVENTLOG_ASSIGN_OR_RETURN(
+        const internal::ClaimDecision decision,
+        claim_.Take(schema_, {.exists = exists,
+                              .has_position = batches_ > 0 || stored_.number == 1,
+                              .shows_other_log = batches_ > 0 && position_.empty()}));
+    if (!exists) EVENTLOG_RETURN_IF_ERROR(session_.Execute(PostgresOutboxSchema(options_.table)));
+    EVENTLOG_RETURN_IF_ERROR(InspectTable());
+    if (decision.action == Action::kDiscard) {
+      return session_.Query(Statement(kDiscardRows), {decision.previous->detail}).status();
+    }
+    if (position_.empty()) {
+      if (batches_ == 0 || internal::IsMemoryOwner(claim_.request().owner)) return absl::OkStatus();
+      warning_ = Statement(
+          "this log has no position for the outbox, but OUTBOX has delivered events before; they "
+          "are missing here if the log is new or was restored from a backup");
+      return absl::OkStatus();
+    }
+    if (decision.action != Action::kAdopt) EVENTLOG_RETURN_IF_ERROR(Compare(stored_.number));
+    return DeleteStoredBatch();
+  }
+
+  // A pooler would leave LISTEN in effect for its other clients.
+  absl::Status Listen() {
+    EVENTLOG_ASSIGN_OR_RETURN(
+        const Result found,
+        session_.Query(Statement("SELECT 'OUTBOX'::regclass::oid::text, "
+                                 "current_setting('max_prepared_transactions')")));
+    oid_ = Field(found, 0, 0);
+    is_listening_ = !session_.has_pooler() && Field(found, 0, 1) == "0";
+    return is_listening_ ? session_.Execute("LISTEN eventlog_outbox") : absl::OkStatus();
+  }
+
+  absl::Status NoteLastRow() {
+    EVENTLOG_RETURN_IF_ERROR(session_.Execute("ROLLBACK"));
+    EVENTLOG_RETURN_IF_ERROR(session_.BeginTransaction());
+    EVENTLOG_ASSIGN_OR_RETURN(const Schema::Rows last, schema_.Run(Statement(kLastRow), {}));
+    if (!last.empty()) EVENTLOG_RETURN_IF_ERROR(claim_.StoreDetail(schema_, last[0][0]));
+    return session_.Execute("COMMIT");
   }
 
   absl::StatusOr<int64_t> CountBatches() {
@@ -243,8 +288,10 @@ class Outbox final : public SourceTask {
     return NumberField(counted, 0, 0);
   }
 
-  // A dump can be restored without ending this session. Start then finds out what has happened.
-  absl::Status CheckNotRestored() {
+  // The table can be adopted, or a dump restored, without ending this session. Start then finds out
+  // what has happened.
+  absl::Status CheckUnchanged() {
+    EVENTLOG_RETURN_IF_ERROR(claim_.Check(schema_));
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t batches, CountBatches());
     if (batches == batches_) return absl::OkStatus();
     return absl::AbortedError(Statement("OUTBOX_batches was changed while the relay was running"));
@@ -255,14 +302,17 @@ class Outbox final : public SourceTask {
   absl::Status Compare(int64_t in_log) const {
     if (batches_ == in_log || batches_ == in_log - 1) return absl::OkStatus();
     const bool is_old_log = batches_ > in_log;
-    return absl::FailedPreconditionError(fmt::format(
-        "{} was restored from a backup: batch {} of {} is the last one in the log, but batch {} is "
-        "the last one that the database delivered. {}. Then run SELECT setval('{}_batches', {})",
-        is_old_log ? "another log has read the outbox, or this log" : "the database", in_log,
-        FullName(options_.table), batches_,
-        is_old_log ? "Insert the missing events again, if you can recover them"
-                   : "Delete the rows that the log already contains",
-        FullName(options_.table), in_log));
+    return internal::MakeError(
+        ErrorReason::kDurableDataMissing,
+        fmt::format(
+            "{} was restored from a backup: batch {} of {} is the last one in the log, but batch "
+            "{} is the last one that the database delivered. {}. Then run `eventlog connector "
+            "adopt LOG {}`",
+            is_old_log ? "another relay has read the outbox, or this log" : "the database", in_log,
+            Statement("OUTBOX"), batches_,
+            is_old_log ? "Insert the missing events again, if you can recover them"
+                       : "Delete the rows that the log already contains",
+            claim_.request().connector));
   }
 
   // Detects the table layout and checks the trigger. Without the trigger, the rows of a fast-layout
@@ -291,11 +341,22 @@ class Outbox final : public SourceTask {
     }
   }
 
+  // A pooler can hide a server crash that has lost the last deletion. Start then repeats it.
+  absl::Status CheckNotStored(const Result& rows) const {
+    const std::set<absl::string_view> stored =
+        absl::StrSplit(stored_.tokens, absl::ByAnyChar("{\",}"), absl::SkipEmpty());
+    for (int row = 0; row < PQntuples(rows.get()); ++row) {
+      if (!stored.contains(internal::ToAbsl(Field(rows, row, 1)))) continue;
+      return absl::AbortedError(Statement("rows that the log has stored are back in OUTBOX"));
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status Read(SourceRecords* out) {
     EVENTLOG_ASSIGN_OR_RETURN(const Result rows, NextRows());
     const int count = WholeTransactions(rows, &out->caught_up);
     if (count == 0) return absl::OkStatus();
-    EVENTLOG_RETURN_IF_ERROR(CheckNotRestored());
+    EVENTLOG_RETURN_IF_ERROR(CheckNotStored(rows));
     Array ids;
     Array tokens;
     for (int row = 0; row < count; ++row) {
@@ -351,39 +412,63 @@ class Outbox final : public SourceTask {
   // Makes the rows that were just read durable in PostgreSQL. With synchronous_commit=off, a server
   // crash can lose transactions that were already visible. A synchronous commit flushes all earlier
   // transactions, so the log never stores an event of a lost transaction.
-  absl::Status MakeDurable() {
-    return session_.Execute(
-        "SELECT set_config('synchronous_commit', 'on', true), "
-        "pg_logical_emit_message(true, 'eventlog', '')");
+  //
+  // Then begins the transaction that Commit ends, so that the log stores the rows under the lock.
+  absl::Status BeginBatch() {
+    last_activity_ = Now();
+    if (std::exchange(has_paused_, false) && Now() >= fast_polls_end_) has_silent_writers_ = true;
+    EVENTLOG_RETURN_IF_ERROR(
+        session_.Execute("SELECT set_config('synchronous_commit', 'on', true), "
+                         "pg_logical_emit_message(true, 'eventlog', ''); COMMIT"));
+    EVENTLOG_RETURN_IF_ERROR(session_.BeginTransaction());
+    EVENTLOG_RETURN_IF_ERROR(LockTable());
+    return CheckUnchanged();
   }
 
-  // Deletes the rows of a batch, with an asynchronous commit. The next batch makes the deletion
-  // durable. If a crash loses the deletion before that, Start repeats it.
-  absl::Status DeleteBatch(const Batch& batch) {
+  // Needs READ COMMITTED, because a schema upgrade rewrites the table, which then appears empty to
+  // a transaction with an older snapshot.
+  absl::Status DeleteStoredBatch() {
     EVENTLOG_RETURN_IF_ERROR(session_.Query(
-        Statement(kDeleteBatch), {std::to_string(batch.number), batch.ids, batch.tokens}));
-    batches_ = batch.number;
+        Statement(kDeleteBatch), {std::to_string(stored_.number), stored_.ids, stored_.tokens}));
+    batches_ = stored_.number;
     return absl::OkStatus();
   }
 
-  // Waits for a notification, at most for `time`. Returns false if Wakeup was called before or
-  // during the wait.
-  bool Pause(absl::Duration time) {
-    if (Now() < fast_polls_end_) time = std::min(time, kFastPollInterval);
-    if (session_.AwaitNotification(FullName(options_.table), wake_->fd(), time)) {
-      fast_polls_end_ = Now() + kFastPollTime;
+  // Waits for a notification, or until the next poll is due. While writers notify, the pauses grow
+  // with the idle time. Returns false at `end`, or if Wakeup was called before or during the wait.
+  bool Pause(absl::Duration end) {
+    const absl::Duration now = Now();
+    if (now >= end) return false;
+    absl::Duration time = options_.poll_interval;
+    if (is_listening_ && !has_silent_writers_) time = std::max(time, now - last_activity_);
+    if (now < fast_polls_end_) time = std::min(time, kFastPollInterval);
+    has_paused_ = true;
+    if (session_.AwaitNotification(oid_, wake_->fd(), std::min(time, end - now))) {
+      last_activity_ = Now();
+      fast_polls_end_ = last_activity_ + kFastPollTime;
+      has_silent_writers_ = false;
     }
-    return !wake_->Take();
+    return !wake_->Take() && Now() < end;
   }
 
   const PostgresOutboxOptions options_;
+  const TableName name_{options_.table};
   Session session_;
+  Schema schema_{&session_, name_.schema};
+  internal::Claim claim_;
+  bool is_started_ = false;
   std::string position_;          // the last position that the log has stored
+  Batch stored_;                  // the same, parsed
   int64_t batches_ = 0;           // number of batches that the database has delivered
   bool has_fast_layout_ = false;  // see outbox_schema.h
-  bool warns_of_other_log_ = false;
+  std::string warning_;
   int64_t rows_ = 0;  // about how many rows follow the last batch
   absl::Duration next_count_;
+  std::string oid_;  // of the table
+  bool is_listening_ = false;
+  bool has_paused_ = false;          // since the last batch
+  bool has_silent_writers_ = false;  // rows have arrived since the last notification
+  absl::Duration last_activity_;
   absl::Duration fast_polls_end_;
   absl::Status created_;  // whether wake_ could be created
   std::optional<internal::WakeFd> wake_;
@@ -394,61 +479,6 @@ class Outbox final : public SourceTask {
 
 std::unique_ptr<SourceTask> PostgresOutbox(PostgresOutboxOptions options) {
   return std::make_unique<postgres::Outbox>(std::move(options));
-}
-
-absl::Status CreatePostgresOutbox(pg_conn* connection, std::string_view table) {
-  if (!postgres::IsPlainName(table)) {
-    return internal::MakeError(ErrorReason::kInvalidOption,
-                               "the name of an outbox table must consist of lowercase letters, "
-                               "digits and '_', optionally with a schema");
-  }
-  if (const PGTransactionStatusType state = PQtransactionStatus(connection);
-      state == PQTRANS_INTRANS || state == PQTRANS_INERROR) {
-    return absl::FailedPreconditionError(
-        "CreatePostgresOutbox cannot run in a transaction, which a concurrent call would abort");
-  }
-  const auto run = [connection](const std::string& sql) -> absl::StatusOr<postgres::Result> {
-    postgres::Result result(PQexec(connection, sql.c_str()));
-    EVENTLOG_RETURN_IF_ERROR(postgres::StatusOf(connection, result.get()));
-    return result;
-  };
-  EVENTLOG_RETURN_IF_ERROR(postgres::CreateIfMissing(table, run));
-  EVENTLOG_ASSIGN_OR_RETURN(const postgres::Result columns,
-                            run(postgres::ForTable(table, postgres::kFindTopicColumn)));
-  if (PQntuples(columns.get()) > 0) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      fmt::format("the table {} is not an eventlog outbox; choose another name", table));
-}
-
-absl::Status AppendToOutbox(pg_conn* connection, std::string_view topic,
-                            const ProducerRecord& record, std::string_view table) {
-  if (record.partition != kAnyPartition || record.expected_version != kAnyOffset ||
-      record.expected_offset != kAnyOffset) {
-    return internal::MakeError(
-        ErrorReason::kInvalidOption,
-        "outbox records must not set partition, expected_version or expected_offset");
-  }
-  const auto bytes = [](const BytesView& view) {
-    return view.is_null() ? std::nullopt : std::optional(postgres::Bytes(view.view()));
-  };
-  std::optional<std::string> timestamp;
-  if (record.timestamp.has_value()) {
-    timestamp = std::to_string(absl::ToUnixMillis(*record.timestamp));
-  }
-  std::string insert =
-      "INSERT INTO OUTBOX(topic, key_bytes, value_bytes, headers_bytes, timestamp) VALUES "
-      "($1, $2, $3, $4, coalesce(timestamptz 'epoch' + $5 * interval '1 ms', now()))";
-  if (postgres::IsNotificationDue(connection, table)) {
-    insert = fmt::format(postgres::kInsertAndNotify, insert);
-  }
-  insert = postgres::ForTable(table, insert);
-  const postgres::Parameters parameters = {std::string(topic), bytes(record.key),
-                                           bytes(record.value),
-                                           postgres::NamesAndValues(record.headers), timestamp};
-  const postgres::Result inserted(
-      PQexecParams(connection, insert.c_str(), static_cast<int>(parameters.size()), nullptr,
-                   postgres::PointersTo(parameters).data(), nullptr, nullptr, /*resultFormat=*/0));
-  return postgres::StatusOf(connection, inserted.get());
 }
 
 }  // namespace eventlog::inline v1

@@ -1,11 +1,11 @@
 #include "connect/postgres/outbox_schema.h"
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "base/text.h"
+#include "connect/claim.h"
+#include "connect/postgres/schema.h"
 #include "eventlog/postgres_outbox.h"
-#include "fmt/format.h"
 
 namespace eventlog::inline v1 {
 namespace postgres {
@@ -37,6 +37,7 @@ constexpr char kTable[] = R"(CREATE TABLE OUTBOX (
   value_bytes bytea,
   headers_bytes bytea[]
 );
+ALTER SEQUENCE IF EXISTS OUTBOX_batches RESTART;  -- DROP TABLE leaves it behind
 )";
 
 // Creates the index of the fast layout, and renames the ID sequence to the name of the old commit
@@ -47,7 +48,7 @@ constexpr char kOrder[] = R"(CREATE UNIQUE INDEX ON OUTBOX (coalesce(commit_numb
 BEGIN
   DROP SEQUENCE IF EXISTS OUTBOX_commits;
   EXECUTE format('ALTER SEQUENCE %s RENAME TO %I', pg_get_serial_sequence('OUTBOX', 'id'),
-                 split_part('OUTBOX', '.', 2) || '_commits');
+                 'BARE_NAME_commits');
 EXCEPTION WHEN dependent_objects_still_exist THEN  -- it is that of a table that was renamed
 END;
 )";
@@ -78,17 +79,17 @@ constexpr char kFastFunction[] = R"(EXECUTE format($function$
 CREATE OR REPLACE FUNCTION OUTBOX_number() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
 #variable_conflict use_variable
 DECLARE
-  given pg_catalog.text := pg_catalog.current_setting('eventlog.OUTBOX', true);
+  given pg_catalog.text := pg_catalog.current_setting('eventlog.<setting>.BARE_NAME', true);
   number bigint;
 BEGIN
   IF given OPERATOR(pg_catalog.<>) '' THEN
     number := given;
   ELSIF pg_catalog.pg_sequence_last_value(%1$L) OPERATOR(pg_catalog.=) NEW.id THEN
-    given := pg_catalog.set_config('eventlog.OUTBOX', NEW.id::pg_catalog.text, true);
+    given := pg_catalog.set_config('eventlog.<setting>.BARE_NAME', NEW.id::pg_catalog.text, true);
     RETURN NULL;
   ELSE
     number := pg_catalog.nextval(%1$L);
-    given := pg_catalog.set_config('eventlog.OUTBOX', number::pg_catalog.text, true);
+    given := pg_catalog.set_config('eventlog.<setting>.BARE_NAME', number::pg_catalog.text, true);
   END IF;
   UPDATE OUTBOX SET commit_number = number WHERE ctid OPERATOR(pg_catalog.=) NEW.ctid;
   IF NOT FOUND THEN  -- the transaction has changed it since
@@ -104,11 +105,11 @@ CREATE OR REPLACE FUNCTION OUTBOX_number() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 #variable_conflict use_variable
 DECLARE
-  number bigint := nullif(current_setting('eventlog.OUTBOX', true), '');
+  number bigint := nullif(current_setting('eventlog.<setting>.BARE_NAME', true), '');
 BEGIN
   IF number IS NULL THEN
     number := nextval('OUTBOX_commits');
-    PERFORM set_config('eventlog.OUTBOX', number::text, true);
+    PERFORM set_config('eventlog.<setting>.BARE_NAME', number::text, true);
   END IF;
   UPDATE OUTBOX SET commit_number = number WHERE ctid = NEW.ctid;
   IF NOT FOUND THEN  -- the transaction has changed it since
@@ -129,31 +130,58 @@ std::string HasFastLayout() {
   return absl::StrCat("(SELECT is_quick::bool FROM (", kDescribeOutbox, ") AS it)");
 }
 
-// Wraps the statements in one DO block, so that they are atomic even if the caller does not use a
-// transaction.
+// The trigger function needs qualified names, so the outer block finds the schema and inserts it.
+// One block is atomic even if the caller does not use a transaction.
+constexpr char kBlock[] = R"(DO $schema$
+DECLARE home text := HOME;
+BEGIN
+IF home IS NULL OR translate(home, $list$UNSUPPORTED$list$, '') <> home THEN
+  RAISE 'an outbox needs a schema whose name contains none of %, but the search_path is %',
+    $list$UNSUPPORTED$list$, current_setting('search_path');
+END IF;
+EXECUTE replace(replace($sql$DO $outbox$
+DECLARE old name;
+BEGIN
+STATEMENTSEND $outbox$ $sql$, '<setting>', regexp_replace(home, '[^a-z0-9_]', '_', 'g')), '<schema>', home);
+END $schema$;
+)";
+
+constexpr char kSchemaOnPath[] = R"(coalesce(
+  (SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass('BARE_NAME')),
+  quote_ident(current_schema())))";
+
 std::string InOneBlock(std::string_view table, const std::string& statements) {
-  return ForTable(table, absl::StrCat("DO $outbox$\nDECLARE old name;\nBEGIN\n", statements,
-                                      kTrigger, "END $outbox$;\n"));
+  const TableName name(table);
+  const std::string block = absl::StrReplaceAll(
+      kBlock, {{"HOME", name.schema.empty() ? kSchemaOnPath : "'" + name.schema + "'"},
+               {"UNSUPPORTED", kUnsupportedInSchema},
+               {"STATEMENTS", statements + kTrigger}});
+  return absl::StrReplaceAll(block,
+                             {{"OUTBOX", "<schema>." + name.table}, {"BARE_NAME", name.table}});
 }
 
 }  // namespace
 
-std::string FullName(std::string_view table) {
-  return absl::StrContains(internal::ToAbsl(table), '.') ? std::string(table)
-                                                         : fmt::format("public.{}", table);
+TableName::TableName(std::string_view name) {
+  const std::size_t dot = name.find('.');
+  if (dot != std::string_view::npos) schema = name.substr(0, dot);
+  table = name.substr(dot == std::string_view::npos ? 0 : dot + 1);
 }
 
 std::string ForTable(std::string_view table, absl::string_view statement) {
-  return absl::StrReplaceAll(statement, {{"OUTBOX", FullName(table)}});
+  return absl::StrReplaceAll(statement, {{"OUTBOX", internal::ToAbsl(table)}});
 }
 
 }  // namespace postgres
 
 std::string PostgresOutboxSchema(std::string_view table) {
   using namespace postgres;
-  return InOneBlock(table, absl::StrCat("IF to_regclass('OUTBOX') IS NULL THEN", kDomains, kTable,
-                                        kOrder, "END IF;\nIF ", HasFastLayout(), " THEN\n",
-                                        kFastFunction, "ELSE\n", kOldFunction, "END IF;\n"));
+  return InOneBlock(
+      table, absl::StrCat("PERFORM ", kClaimsLock, ";\n",
+                          internal::ClaimsSchema(std::string("<schema>.") + internal::kClaimsTable),
+                          ";\nIF to_regclass('OUTBOX') IS NULL THEN", kDomains, kTable, kOrder,
+                          "END IF;\nIF ", HasFastLayout(), " THEN\n", kFastFunction, "ELSE\n",
+                          kOldFunction, "END IF;\n"));
 }
 
 std::string PostgresOutboxUpgrade(std::string_view table) {

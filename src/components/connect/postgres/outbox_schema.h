@@ -16,13 +16,28 @@
 #include <string_view>
 
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 
 namespace eventlog::inline v1::postgres {
 
-// Returns the schema-qualified name, which is independent of the search_path.
-std::string FullName(std::string_view table);
-// Replaces OUTBOX in the statement with the table's full name.
+// The parts of a name such as "outbox" or "shop.outbox".
+struct TableName {
+  explicit TableName(std::string_view name);
+
+  std::string schema;  // empty: it follows the search_path
+  std::string table;
+};
+
+// Replaces OUTBOX in the statement with `table`.
 std::string ForTable(std::string_view table, absl::string_view statement);
+
+// Statements contain a schema's name in string literals, where these characters have a meaning.
+inline constexpr char kUnsupportedInSchema[] = R"($'%\:)";
+
+// Transactions that NOTIFY commit one at a time. A process therefore notifies only once per
+// kNotifyInterval, and the relay polls frequently for longer than that after each notification.
+// The payload is the table's OID.
+inline constexpr absl::Duration kNotifyInterval = absl::Milliseconds(50);
 
 // A query to pass through ForTable. It returns two booleans as text: whether the table has the fast
 // layout, and whether its trigger is enabled.

@@ -18,11 +18,24 @@ SELECT relname::text FROM pg_class
 WHERE relnamespace = to_regnamespace($1) AND relname = $2
   AND has_schema_privilege(relnamespace, 'USAGE'))";
 
-absl::StatusOr<bool> CanContinueIn(Schema& schema, const internal::Claim& claim) {
+// Returns the owner of the claim's table in this schema: "" without a claim, nullopt without a
+// table.
+absl::StatusOr<std::optional<std::string>> OwnerIn(Schema schema, const internal::Claim& claim) {
   EVENTLOG_ASSIGN_OR_RETURN(const bool has_table, schema.HasTable(claim.request().table));
-  if (!has_table) return false;
+  if (!has_table) return std::nullopt;
   EVENTLOG_ASSIGN_OR_RETURN(const std::optional<internal::StoredClaim> stored, claim.Read(schema));
-  return !stored.has_value() || stored->owner == claim.request().owner;
+  return stored.has_value() ? stored->owner : "";
+}
+
+absl::StatusOr<bool> ContinuesInPublic(Session* session, const std::string& on_path,
+                                       const internal::Claim& claim) {
+  if (!claim.request().knows_position || on_path == "public") return false;
+  if (!on_path.empty()) {
+    EVENTLOG_ASSIGN_OR_RETURN(const auto owner, OwnerIn(Schema(session, on_path), claim));
+    if (owner == claim.request().owner) return false;
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(const auto owner, OwnerIn(Schema(session, "public"), claim));
+  return owner == "" || owner == claim.request().owner;
 }
 
 }  // namespace
@@ -30,12 +43,10 @@ absl::StatusOr<bool> CanContinueIn(Schema& schema, const internal::Claim& claim)
 absl::StatusOr<Schema> Schema::Find(Session* session, const internal::Claim& claim) {
   const std::string& table = claim.request().table;
   EVENTLOG_ASSIGN_OR_RETURN(const Result found, session->Query(kFindSchemas, {table}));
-  if (!Field(found, 0, 0).empty()) return Schema(session, std::string(Field(found, 0, 0)));
-  if (claim.request().knows_position) {
-    Schema old(session, "public");
-    EVENTLOG_ASSIGN_OR_RETURN(const bool continues, CanContinueIn(old, claim));
-    if (continues) return old;
-  }
+  const std::string on_path(Field(found, 0, 0));
+  EVENTLOG_ASSIGN_OR_RETURN(const bool continues, ContinuesInPublic(session, on_path, claim));
+  if (continues) return Schema(session, "public");
+  if (!on_path.empty()) return Schema(session, on_path);
   if (!Field(found, 0, 1).empty()) return Schema(session, std::string(Field(found, 0, 1)));
   return absl::FailedPreconditionError(
       fmt::format("cannot create the table {}: no schema on the search_path exists", table));

@@ -25,7 +25,8 @@ class Schema final : public internal::SqlConnection {
 
   // Returns the schema for the claim's table: the first on the search_path that has the table, or
   // else the current one. Releases up to 0.2.0 always used `public`, so a log that has a position
-  // continues there, unless another log has claimed that table.
+  // continues there, unless it has claimed the table on the search_path, or another log has claimed
+  // the one in `public`.
   static absl::StatusOr<Schema> Find(Session* session, const internal::Claim& claim);
 
   const std::string& name() const { return name_; }

@@ -29,7 +29,7 @@ void CommitWatch::Unwatch() {
 void CommitWatch::Watch(const std::string& wal) {
   Unwatch();
   inotify_ = internal::NewDescriptor([] { return inotify_init1(IN_CLOEXEC | IN_NONBLOCK); });
-  inotify_add_watch(inotify_, wal.c_str(), IN_MODIFY);
+  is_watching_ = inotify_add_watch(inotify_, wal.c_str(), IN_MODIFY) >= 0;
   interval_ = kFirstInterval;
 }
 

@@ -19,6 +19,8 @@ class CommitWatch {
 
   // Watches this file instead of the previous one.
   void Watch(const std::string& wal);
+  // False if the system's limit of inotify instances or watches is reached.
+  bool is_watching() const { return is_watching_; }
   // Blocks until a commit may have happened, or for `timeout`. Returns false if Wakeup was called
   // before or during the wait.
   bool Wait(absl::Duration timeout);
@@ -30,6 +32,7 @@ class CommitWatch {
 
   internal::WakeFd wake_;
   int inotify_ = -1;  // stays -1 if the system's limit is reached
+  bool is_watching_ = false;
   absl::Duration interval_ = absl::InfiniteDuration();
 };
 

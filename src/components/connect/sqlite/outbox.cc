@@ -10,6 +10,7 @@
 #include "connect/source_transfer.h"
 #include "connect/sqlite/outbox_source.h"
 #include "connect/sqlite/statement.h"
+#include "eventlog/lineage.h"
 #include "eventlog/sqlite_outbox.h"
 
 namespace eventlog::inline v1 {
@@ -31,7 +32,36 @@ absl::Status CheckOutboxOptions(const SqliteOutboxOptions& options) {
   return errors.Check("SqliteOutboxOptions");
 }
 
-// Compares the stored position with the database, so that Open reports a mismatch.
+// For a process that does not relay now, but may append. A table that has had a position is never
+// created again, because that would hide its loss.
+absl::Status PrepareToAppend(internal::SharedLog* log, const SqliteOutboxOptions& options) {
+  EVENTLOG_ASSIGN_OR_RETURN(const sqlite::OutboxReader reader, sqlite::OutboxReader::Open(options));
+  EVENTLOG_ASSIGN_OR_RETURN(const bool exists,
+                            sqlite::Schema(reader.database()).HasTable(sqlite::kOutboxTable));
+  if (exists) return absl::OkStatus();
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string position,
+                            internal::StoredPosition(log, options.name));
+  return position.empty() ? sqlite::CreateOutbox(options.database) : absl::OkStatus();
+}
+
+absl::Status StartSource(internal::SharedLog* log, const std::string& name, SourceTask* source) {
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string position, internal::StoredPosition(log, name));
+  TaskContext context = {.name = name, .has_position = !position.empty()};
+  EVENTLOG_ASSIGN_OR_RETURN(context.lineage, LineageOf(**log));
+  EVENTLOG_ASSIGN_OR_RETURN(context.is_adopting, IsAdopting(**log, name));
+  source->Initialize(context);
+  const absl::Status started = source->Start(position);
+  switch (ReasonOf(started)) {
+    case ErrorReason::kWrongLog:  // the connector reports it, and appends reach the table's log
+      return absl::OkStatus();
+    case ErrorReason::kDurableDataMissing:
+      return absl::FailedPreconditionError(started.message());
+    default:
+      return started;
+  }
+}
+
+// Claims the table before the first append, and lets Open report a restore.
 absl::Status CheckDatabase(internal::SharedLog* log, const SqliteOutboxOptions& options,
                            SourceTask* source) {
   // Hold the name while comparing. A running relay would advance both, which looks like a restore.
@@ -40,11 +70,9 @@ absl::Status CheckDatabase(internal::SharedLog* log, const SqliteOutboxOptions& 
   if (!is_standby) EVENTLOG_RETURN_IF_ERROR(name.status());
   // A follower's position may be stale. Its connector checks the position at a promotion.
   if (is_standby || ReasonOf((*log)->CheckWritable()) == ErrorReason::kNotLeader) {
-    return source->Start("");
+    return PrepareToAppend(log, options);
   }
-  EVENTLOG_ASSIGN_OR_RETURN(const std::string position,
-                            internal::StoredPosition(log, options.name));
-  const absl::Status started = source->Start(position);
+  const absl::Status started = StartSource(log, options.name, source);
   const absl::Status held = name->CheckMembership();
   return held.ok() ? started : options.standby ? absl::OkStatus() : held;
 }
@@ -61,9 +89,11 @@ struct SqliteOutbox::State {
   // Any process may be the relay, so this reads the position from the log.
   absl::Status DeleteRelayed(sqlite3* database, int64_t limit) {
     const absl::StatusOr<std::string> text = internal::StoredPosition(&log, name);
-    if (!text.ok()) return absl::OkStatus();  // a later call deletes the rows
+    if (!text.ok() || text->empty()) return absl::OkStatus();  // a later call deletes the rows
+    const absl::StatusOr<std::string> lineage = LineageOf(*log);
+    if (!lineage.ok()) return absl::OkStatus();
     EVENTLOG_ASSIGN_OR_RETURN(const OutboxPosition position, OutboxPosition::FromText(*text));
-    return sqlite::DeleteRowsBefore(database, position, limit);
+    return sqlite::DeleteRowsBefore(database, position, *lineage, limit).status();
   }
 
   internal::SharedLog log;
@@ -79,6 +109,10 @@ absl::StatusOr<SqliteOutbox> SqliteOutbox::Open(Log& log, const SqliteOutboxOpti
   SqliteOutbox outbox;
   outbox.state_ = std::make_unique<State>(log, options.name);
   State& state = *outbox.state_;
+  if (!options.relay) {
+    EVENTLOG_RETURN_IF_ERROR(PrepareToAppend(&state.log, options));
+    return outbox;
+  }
   EVENTLOG_ASSIGN_OR_RETURN(internal::EventFd wake, internal::EventFd::Create());
   // Use half of the size limit of Log::Write, and leave the rest for the log's overhead.
   auto source = std::make_unique<sqlite::OutboxSource>(
@@ -107,7 +141,6 @@ absl::Status SqliteOutbox::Append(sqlite3* database, std::string_view topic,
         "outbox records must not set partition, expected_version or expected_offset");
   }
   EVENTLOG_RETURN_IF_ERROR(state_->log.Check(topic, record));
-  EVENTLOG_RETURN_IF_ERROR(state_->DeleteRelayed(database, kRowsDeletedByAppend));
   // Preserve last_insert_rowid, which the application may read for its own last row.
   const sqlite3_int64 last_row = sqlite3_last_insert_rowid(database);
   const std::string headers = sqlite::EncodeHeaders(record.headers);
@@ -126,7 +159,10 @@ absl::Status SqliteOutbox::Append(sqlite3* database, std::string_view topic,
   if (record.timestamp.has_value()) insert.Bind(4, absl::ToUnixMillis(*record.timestamp));
   EVENTLOG_RETURN_IF_ERROR(insert.Step().status());
   sqlite3_set_last_insert_rowid(database, last_row);
-  return absl::OkStatus();
+  // This reads, so it comes second: after a read, SQLite does not wait for the write lock.
+  const bool is_committed = sqlite3_get_autocommit(database) != 0;
+  const absl::Status deleted = state_->DeleteRelayed(database, kRowsDeletedByAppend);
+  return is_committed ? absl::OkStatus() : deleted;
 }
 
 absl::Status SqliteOutbox::DeleteRelayed(sqlite3* database) {

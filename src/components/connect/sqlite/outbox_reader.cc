@@ -6,16 +6,14 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "base/bytes.h"
+#include "base/error.h"
 #include "base/text.h"
 #include "eventlog/file_system.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "io/absolute_path.h"
-#include "text/hex.h"
 
 namespace eventlog::inline v1::sqlite {
 namespace {
@@ -23,22 +21,6 @@ namespace {
 using internal::ToAbsl;
 
 constexpr int kMaxRows = 1000;  // maximum number of rows per write to the log
-
-// Row IDs are in commit order, because SQLite has one writer at a time and AUTOINCREMENT never
-// reuses an ID. The constraints reject rows that the log would reject, so that the application gets
-// the error from its INSERT.
-constexpr char kSchema[] = R"(CREATE TABLE IF NOT EXISTS eventlog_outbox(
-  id INTEGER PRIMARY KEY AUTOINCREMENT,
-  topic TEXT NOT NULL CHECK (length(topic) BETWEEN 1 AND 249
-    AND topic NOT GLOB '*[^a-zA-Z0-9._-]*' AND topic NOT GLOB '__*' AND topic NOT IN ('.', '..')),
-  key,
-  value,
-  headers CHECK (headers IS NULL OR typeof(headers) = 'blob' OR json_type(headers) = 'object'),
-  timestamp INTEGER NOT NULL DEFAULT (CAST((julianday('now') - 2440587.5) * 86400000 AS INTEGER))
-    CONSTRAINT "timestamp is in milliseconds since 1970"
-    CHECK (typeof(timestamp) IN ('integer', 'real') AND timestamp BETWEEN 0 AND 253402300799999),
-  token BLOB NOT NULL DEFAULT (randomblob(8))
-))";
 
 constexpr char kPositionQuery[] =
     "SELECT (SELECT token FROM eventlog_outbox WHERE id = ?), "
@@ -50,11 +32,6 @@ constexpr char kRows[] = R"(SELECT id, topic, key, value, headers,
   CASE WHEN typeof(timestamp) IN ('integer', 'real') THEN timestamp
        ELSE CAST(round((julianday(timestamp) - 2440587.5) * 86400000) AS INTEGER) END,
   token FROM eventlog_outbox WHERE id > ? ORDER BY id LIMIT ?)";
-
-// Matching the row's random token ensures that nothing is deleted from a different database.
-constexpr char kDeleteRows[] = R"(DELETE FROM eventlog_outbox WHERE id IN (
-  SELECT id FROM eventlog_outbox
-  WHERE id < (SELECT id FROM eventlog_outbox WHERE id = ? AND token = ?) ORDER BY id LIMIT ?))";
 
 // Values of the byte between a header's key and its value, which marks whether the value is null.
 constexpr char kNullValue = 0;
@@ -73,29 +50,7 @@ absl::StatusOr<Headers> DecodeHeaders(std::string_view bytes) {
   return headers;
 }
 
-absl::Status CreateTable(const std::string& path) {
-  EVENTLOG_ASSIGN_OR_RETURN(const Database database,
-                            OpenDatabase(path, SQLITE_OPEN_READWRITE, kWaitForWriters));
-  return Execute(database.get(), kSchema);
-}
-
 }  // namespace
-
-std::string OutboxPosition::ToText() const {
-  return absl::StrCat(id, " ", absl::BytesToHexString(ToAbsl(token)));
-}
-
-absl::StatusOr<OutboxPosition> OutboxPosition::FromText(std::string_view text) {
-  OutboxPosition position;
-  if (text.empty()) return position;
-  const std::vector<std::string> parts = absl::StrSplit(ToAbsl(text), ' ');
-  const std::optional<std::string> token = text::BytesFromHex(parts.back());
-  if (parts.size() != 2 || !absl::SimpleAtoi(parts[0], &position.id) || !token.has_value()) {
-    return absl::DataLossError(fmt::format("invalid outbox position: {}", text));
-  }
-  position.token = *token;
-  return position;
-}
 
 absl::StatusOr<OutboxReader> OutboxReader::Open(const SqliteOutboxOptions& options) {
   const std::string& path = options.database;
@@ -117,18 +72,17 @@ absl::StatusOr<OutboxReader> OutboxReader::Open(const SqliteOutboxOptions& optio
       return absl::FailedPreconditionError(path +
                                            " is not in WAL mode: execute PRAGMA journal_mode=WAL");
     }
-    EVENTLOG_ASSIGN_OR_RETURN(
-        Statement table,
-        Statement::Prepare(database, "SELECT 1 FROM sqlite_schema WHERE name = 'eventlog_outbox'"));
-    EVENTLOG_ASSIGN_OR_RETURN(const bool exists, table.Step());
-    if (!exists) EVENTLOG_RETURN_IF_ERROR(CreateTable(path));
   }
-  EVENTLOG_ASSIGN_OR_RETURN(reader.position_query_, Statement::Prepare(database, kPositionQuery));
-  EVENTLOG_ASSIGN_OR_RETURN(reader.rows_, Statement::Prepare(database, kRows));
   // The application may have just created the -wal file without syncing its directory.
   const std::string directory = reader.path_.substr(0, reader.path_.rfind('/') + 1);
   EVENTLOG_RETURN_IF_ERROR(FileSystem::Posix()->SyncDirectory(directory));
   return reader;
+}
+
+absl::Status OutboxReader::Prepare() {
+  EVENTLOG_ASSIGN_OR_RETURN(position_query_, Statement::Prepare(database(), kPositionQuery));
+  EVENTLOG_ASSIGN_OR_RETURN(rows_, Statement::Prepare(database(), kRows));
+  return absl::OkStatus();
 }
 
 void OutboxReader::Watch(std::string path) {
@@ -142,13 +96,6 @@ bool OutboxReader::IsReplaced() const {
                      [](const Name& name) { return internal::IdentityOf(name.path) != name.file; });
 }
 
-absl::StatusOr<int64_t> OutboxReader::CountDeletedRows() {
-  EVENTLOG_ASSIGN_OR_RETURN(
-      Statement first, Statement::Prepare(database_.get(), "SELECT min(id) FROM eventlog_outbox"));
-  EVENTLOG_RETURN_IF_ERROR(first.Step());
-  return first.IsNull(0) ? last_id_ : first.Integer(0) - 1;
-}
-
 absl::Status OutboxReader::Check(const OutboxPosition& position, bool may_be_deleted) {
   position_query_.Reset();
   position_query_.Bind(0, position.id);
@@ -158,23 +105,29 @@ absl::Status OutboxReader::Check(const OutboxPosition& position, bool may_be_del
   const bool was_deleted = position_query_.IsNull(0) && last_id_ >= position.id;
   position_query_.Reset();
   if (token_matches || (was_deleted && may_be_deleted)) return absl::OkStatus();
-  return absl::FailedPreconditionError(fmt::format(
-      "{}: the log contains the events up to id {}, but {}. To send all events now in the outbox, "
-      "including any that the log already contains, close the outbox and delete the group {} "
-      "(Log::DeleteGroup, eventlog group delete)",
-      path_, position.id,
-      was_deleted
-          ? "that row was deleted: the log was restored from a backup, or the table was emptied"
-          : "the database is older: it was restored from a backup, or lost its last transactions",
-      group_));
+  return internal::MakeError(
+      ErrorReason::kDurableDataMissing,
+      fmt::format(
+          "{}: the log contains the events up to id {}, but {}. To send all events now in the "
+          "outbox, "
+          "including any that the log already contains, run `eventlog connector adopt LOG {}`",
+          path_, position.id,
+          was_deleted
+              ? "that row was deleted: the log was restored from a backup, or the table was emptied"
+              : "the database is older: it was restored from a backup, or lost its last "
+                "transactions",
+          group_));
 }
 
-absl::Status OutboxReader::Read(int64_t max_bytes, OutboxPosition* position, SourceRecords* out) {
+absl::Status OutboxReader::Read(const internal::Claim& claim, int64_t max_bytes,
+                                OutboxPosition* position, SourceRecords* out) {
   // Read and fsync within one read transaction, so that a SQLite checkpoint cannot overwrite the
   // rows' data before it is fsynced.
   EVENTLOG_RETURN_IF_ERROR(Execute(database_.get(), "BEGIN"));
   OutboxPosition end = *position;
   absl::Status read = Check(*position, /*may_be_deleted=*/true);
+  Schema schema(database());
+  if (read.ok()) read = claim.Check(schema).status();
   if (read.ok()) read = ReadRows(max_bytes, &end, out);
   if (read.ok() && !out->records.empty()) read = Sync();
   const absl::Status ended = Execute(database_.get(), "COMMIT");
@@ -259,14 +212,6 @@ absl::Status OutboxReader::Sync() {
   return absl::OkStatus();
 }
 
-absl::Status DeleteRowsBefore(sqlite3* database, const OutboxPosition& position, int64_t limit) {
-  EVENTLOG_ASSIGN_OR_RETURN(Statement remove, Statement::Prepare(database, kDeleteRows));
-  remove.Bind(0, position.id);
-  remove.BindBlob(1, position.token);
-  remove.Bind(2, limit);
-  return remove.Step().status();
-}
-
 std::string EncodeHeaders(const HeadersView& headers) {
   std::string bytes;
   for (const Header& header : headers) {
@@ -278,5 +223,3 @@ std::string EncodeHeaders(const HeadersView& headers) {
 }
 
 }  // namespace eventlog::inline v1::sqlite
-
-std::string eventlog::SqliteOutboxSchema() { return absl::StrCat(sqlite::kSchema, ";\n"); }

@@ -9,44 +9,35 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "connect/claim.h"
+#include "connect/sqlite/outbox_table.h"
 #include "connect/sqlite/statement.h"
 #include "eventlog/sqlite_outbox.h"
 #include "io/file_identity.h"
 
 namespace eventlog::inline v1::sqlite {
 
-// A position in the outbox: the last row that the log has stored. After the database is restored
-// from a backup, another row may reuse the ID, so the position also includes the row's random
-// token.
-struct OutboxPosition {
-  int64_t id = 0;  // 0: before the first row
-  std::string token = {};
-
-  std::string ToText() const;
-  // DataLoss: `text` is not a valid position.
-  static absl::StatusOr<OutboxPosition> FromText(std::string_view text);
-};
-
 class OutboxReader {
  public:
-  // Opens the database, and creates the outbox table if it is missing. Fails with
-  // FailedPrecondition if the database is not in WAL mode.
+  // Fails with FailedPrecondition if the database is not in WAL mode.
   static absl::StatusOr<OutboxReader> Open(const SqliteOutboxOptions& options);
+  // Call it once the table exists, before Check and Read.
+  absl::Status Prepare();
 
+  sqlite3* database() const { return database_.get(); }
   std::string wal_path() const { return path_ + "-wal"; }
-  // Returns how many rows have been deleted from the start of the table.
-  absl::StatusOr<int64_t> CountDeletedRows();
   // Whether the database files that this reader has open were deleted or replaced. Applications
   // then write to files that the reader does not see. Also true if Open created one of the files,
   // because that cannot be distinguished from a replacement.
   bool IsReplaced() const;
-  // Checks that the database contains the row at `position`. Fails with FailedPrecondition if the
+  // Checks that the database contains the row at `position`. Fails with kDurableDataMissing if the
   // database is older than the position, or if the row was deleted and `may_be_deleted` is false.
   absl::Status Check(const OutboxPosition& position, bool may_be_deleted = false);
   // Reads the rows after `*position`, fsyncs the database so that they are durable, and advances
-  // `*position`. Sets `out->caught_up` and `out->remaining`. Fails with FailedPrecondition if the
-  // database has reverted to an older state.
-  absl::Status Read(int64_t max_bytes, OutboxPosition* position, SourceRecords* out);
+  // `*position`. Sets `out->caught_up` and `out->remaining`. Fails if the database has reverted to
+  // an older state, or the claim is lost.
+  absl::Status Read(const internal::Claim& claim, int64_t max_bytes, OutboxPosition* position,
+                    SourceRecords* out);
 
  private:
   struct Name {
@@ -70,9 +61,6 @@ class OutboxReader {
   Statement position_query_;  // selects the token of a row, and the highest ID ever assigned
   Statement rows_;
 };
-
-// Deletes up to `limit` of the rows before `position`, if that is a row of this database.
-absl::Status DeleteRowsBefore(sqlite3* database, const OutboxPosition& position, int64_t limit);
 
 // Encodes headers in the binary format that SqliteOutbox::Append stores. Rows that an application
 // inserts with SQL have their headers as a JSON object instead.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "eventlog/clock.h"
+#include "eventlog/errors.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 
@@ -23,10 +24,15 @@ OutboxSource::OutboxSource(SqliteOutboxOptions options, int64_t max_bytes, inter
 
 absl::Status OutboxSource::Start(std::string_view position) {
   EVENTLOG_ASSIGN_OR_RETURN(position_, OutboxPosition::FromText(position));
+  has_stored_position_ = !position.empty();
   EVENTLOG_RETURN_IF_ERROR(OpenReader());
-  EVENTLOG_ASSIGN_OR_RETURN(const int64_t deleted, reader_->CountDeletedRows());
+  is_started_ = true;
+  context_.is_adopting = false;
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t deleted, CountDeletedRows(reader_->database()));
   warning_.clear();
-  if (position_.id > 0 || deleted == 0) return absl::OkStatus();
+  if (position_.id > 0 || deleted == 0 || internal::IsMemoryOwner(context_.lineage)) {
+    return absl::OkStatus();
+  }
   warning_ = fmt::format(
       "this log has no position for the outbox, but its first {} rows are deleted; their events "
       "are missing here if the log is new or was restored from a backup",
@@ -35,6 +41,14 @@ absl::Status OutboxSource::Start(std::string_view position) {
 }
 
 void OutboxSource::Stop() {
+  if (std::exchange(is_started_, false) && internal::IsMemoryOwner(context_.lineage) &&
+      reader_.has_value() && !reader_->IsReplaced()) {
+    NoteLastRow(options_.database, claim_).IgnoreError();  // as if it had never been closed
+  }
+  Disconnect();
+}
+
+void OutboxSource::Disconnect() {
   cleaner_.reset();
   reader_.reset();
 }
@@ -49,22 +63,46 @@ absl::Status OutboxSource::OpenReader() {
     }
     commits_.Watch(reader_->wal_path());
   }
-  return reader_->Check(position_);
+  return ClaimTable();
+}
+
+// Writes only if the claim changes or the table is missing.
+absl::Status OutboxSource::ClaimTable() {
+  context_.has_position = position_.id > 0;
+  claim_.Request(internal::RequestOf(context_, "outbox", kOutboxTable, kOutboxTable));
+  Schema schema(reader_->database());
+  EVENTLOG_ASSIGN_OR_RETURN(const internal::TableState table,
+                            InspectOutbox(reader_->database(), claim_));
+  EVENTLOG_ASSIGN_OR_RETURN(const internal::ClaimDecision decision, claim_.Decide(schema, table));
+  if (!table.exists) EVENTLOG_RETURN_IF_ERROR(ClaimOutbox(options_.database, &claim_));
+  EVENTLOG_RETURN_IF_ERROR(reader_->Prepare());
+  const absl::Status checked = reader_->Check(position_);
+  if (context_.is_adopting && ReasonOf(checked) == ErrorReason::kDurableDataMissing) {
+    position_ = {};
+    cleaned_id_ = 0;
+  } else {
+    EVENTLOG_RETURN_IF_ERROR(checked);
+  }
+  const bool is_claimed =
+      !table.exists || decision.action == internal::ClaimDecision::Action::kKeep;
+  return is_claimed ? absl::OkStatus() : ClaimOutbox(options_.database, &claim_);
 }
 
 absl::Status OutboxSource::Poll(absl::Duration timeout, SourceRecords* out) {
   out->warning = std::exchange(warning_, {});
   for (const absl::Duration end = Now() + timeout;;) {
     if (reader_->IsReplaced()) {
-      Stop();
+      Disconnect();
       EVENTLOG_RETURN_IF_ERROR(OpenReader());
     }
     EVENTLOG_RETURN_IF_ERROR(DeleteRelayedIfDue());
-    EVENTLOG_RETURN_IF_ERROR(reader_->Read(max_bytes_, &position_, out));
-    const absl::Duration left = std::min(end - Now(), options_.poll_interval);
-    if (!out->records.empty() || left <= absl::ZeroDuration() || !commits_.Wait(left)) break;
+    EVENTLOG_RETURN_IF_ERROR(reader_->Read(claim_, max_bytes_, &position_, out));
+    absl::Duration left = end - Now();
+    if (!commits_.is_watching()) left = std::min(left, options_.poll_interval);
+    if (!out->records.empty() || left <= absl::ZeroDuration()) break;
+    if (!commits_.Wait(left) || Now() >= end) break;
   }
-  if (position_.id > 0) out->position = position_.ToText();
+  if (position_.id > 0 || has_stored_position_) out->position = position_.ToText();
   return absl::OkStatus();
 }
 
@@ -77,10 +115,11 @@ absl::Status OutboxSource::DeleteRelayedIfDue() {
     EVENTLOG_ASSIGN_OR_RETURN(
         cleaner_, OpenDatabase(options_.database, SQLITE_OPEN_READWRITE, kCleanupBusyTimeout));
   }
-  const absl::Status deleted = DeleteRowsBefore(cleaner_.get(), position_, kCleanupRows);
-  if (absl::IsUnavailable(deleted)) return absl::OkStatus();  // another connection is writing
-  if (deleted.ok() && sqlite3_changes(cleaner_.get()) < kCleanupRows) cleaned_id_ = position_.id;
-  return deleted;
+  const absl::StatusOr<int64_t> deleted =
+      DeleteRowsBefore(cleaner_.get(), position_, context_.lineage, kCleanupRows);
+  if (absl::IsUnavailable(deleted.status())) return absl::OkStatus();  // another one is writing
+  if (deleted.ok() && *deleted < kCleanupRows) cleaned_id_ = position_.id;
+  return deleted.status();
 }
 
 }  // namespace eventlog::inline v1::sqlite

@@ -17,6 +17,8 @@ class OutboxSource final : public SourceTask {
   // A poll returns little more than `max_bytes`.
   OutboxSource(SqliteOutboxOptions options, int64_t max_bytes, internal::EventFd wake);
 
+  std::string_view Kind() const override { return "outbox"; }
+  void Initialize(const TaskContext& context) override { context_ = context; }
   absl::Status Start(std::string_view position) override;
   void Stop() override;
   absl::Status Poll(absl::Duration timeout, SourceRecords* out) override;
@@ -24,14 +26,20 @@ class OutboxSource final : public SourceTask {
 
  private:
   absl::Status OpenReader();
+  absl::Status ClaimTable();
+  void Disconnect();
   absl::Status DeleteRelayedIfDue();
 
   const SqliteOutboxOptions options_;
   const int64_t max_bytes_;
+  TaskContext context_;
+  internal::Claim claim_;
+  bool is_started_ = false;
   CommitWatch commits_;
   std::optional<OutboxReader> reader_;
   Database cleaner_;  // for delete_relayed
   OutboxPosition position_;
+  bool has_stored_position_ = false;  // if an adoption resets it, the log must store that
   std::string warning_;
   int64_t cleaned_id_ = 0;  // the rows before this one are deleted
   absl::Duration next_cleanup_ = -absl::InfiniteDuration();
