@@ -276,16 +276,20 @@ class Log:
         seconds = to_seconds(retry_timeout, "retry_timeout")
         return EventStore(StoreState(self._state, check_name(name, "event store"), pairs, seconds))
 
-    def outbox(self, database: Database, *, name: str | None = None, table: str = "eventlog_outbox") -> Outbox:
+    def outbox(
+        self, database: Database, *, name: str | None = None, table: str = "eventlog_outbox", relay: bool = True
+    ) -> Outbox:
         """Opens the transactional outbox in an SQLite or PostgreSQL database, and starts its relay on a thread.
 
-        Every process of a service can call this. One of them relays at a time, and another takes over when it exits.
-        database: an SQLAlchemy `Engine`, a Django connection, or a function that returns a new connection of `sqlite3`
-        or psycopg. A missing table is created, except with Django, which has a migration for it. name: the group that
-        stores the position, by default "sqlite-outbox" or "postgres-outbox". table: another name, only in PostgreSQL.
+        Every process of a service can call this, even while the database is down. One of them relays at a time, and
+        another takes over when it exits. database: an engine or a session factory of SQLAlchemy, a Django connection,
+        or a function that returns a new connection of `sqlite3`, psycopg or asyncpg. A missing table is created. name:
+        the group that stores the position, by default "sqlite-outbox" or "postgres-outbox". table: another name, only
+        in PostgreSQL. relay: False on hosts that only append, and leave the table to the log of another host.
         """
-        self._check_keeps_groups()
-        return Outbox(self._state, open_database(database), name, table)
+        if relay:
+            self._check_keeps_groups()
+        return Outbox(self._state, open_database(database, is_test=self._state.is_in_memory), name, table, relay)
 
     def inbox(
         self,

@@ -1,35 +1,34 @@
 """The transactional outbox."""
 
-import re
-from collections.abc import Mapping
+from collections.abc import Iterable
 from contextlib import closing, suppress
 from datetime import datetime
+from functools import partial
 from typing import Any, NamedTuple, ParamSpec, TypeVar, overload
 
 from eventlog import _core
-from eventlog._base.arguments import Bytes, Headers, Value, check_name
-from eventlog._base.errors import Error
+from eventlog._base.arguments import Bytes, Headers, Value
+from eventlog._base.errors import Error, logger
 from eventlog._base.time import Duration, to_millis
 from eventlog._base.tracing import traced
-from eventlog._connect.connector import Connector
-from eventlog._connect.database import Driver
+from eventlog._base.waiting import in_thread
+from eventlog._connect.connector import Connector, check_connector_name
 from eventlog._connect.dead_letters import Event
+from eventlog._connect.outbox_rows import to_rows
 from eventlog._connect.postgres_table import PostgresTable
 from eventlog._connect.relay import Relay
 from eventlog._connect.sqlite_table import SqliteTable
-from eventlog._connect.table import Table
-from eventlog._jobs.call import DeferredJob
+from eventlog._connect.table import DEFAULT_TABLE, Table
+from eventlog._database.driver import Driver
+from eventlog._database.own_loop import off_loop
+from eventlog._jobs.call import Call, DeferredJob
 from eventlog._jobs.job_ref import JobRef
 from eventlog._jobs.task import Task, TrackedTask, call_of
+from eventlog._topics.items import Item, with_headers
 from eventlog._topics.log_state import LogState
 
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
-
-_MAX_RECORD_BYTES = 1 << 20
-_RECORD_OVERHEAD_BYTES = 100  # includes the header `id`
-_HEADER_OVERHEAD_BYTES = 6
-_TOPIC = re.compile(r"(?!__|\.\.?$)[a-zA-Z0-9._-]{1,249}")
 
 
 class Backlog(NamedTuple):
@@ -44,22 +43,23 @@ class Outbox(Connector):
     """Stores events and jobs in the application's database transaction. Returned by `Log.outbox`.
 
     Each committed row reaches the log exactly once, in commit order, with a unique header `id` unless it has one. A row
-    that the log rejects goes to the topic `<name>.dead-letters`. The relay retries all other errors indefinitely.
+    that the log rejects goes to the topic `<name>.dead-letters`. The relay retries all other errors indefinitely. If
+    the table belongs to another log, the relay reads no row, and appends reach that log.
     """
 
-    def __init__(self, log: LogState, driver: Driver, name: str | None, table: str) -> None:
-        name = f"{driver.dialect}-outbox" if name is None else name
-        if driver.dialect == "sqlite" and table != "eventlog_outbox":
+    def __init__(self, log: LogState, driver: Driver, name: str | None, table: str, relay: bool) -> None:
+        name = check_connector_name(f"{driver.dialect}-outbox" if name is None else name)
+        if driver.dialect == "sqlite" and table != DEFAULT_TABLE:
             raise ValueError("table can be set only for PostgreSQL")
         its_table: Table = (
-            SqliteTable(log, name, driver) if driver.dialect == "sqlite" else PostgresTable(table, driver)
+            SqliteTable(log, name, driver) if driver.dialect == "sqlite" else PostgresTable(log, name, driver, table)
         )
         self._table = its_table
         self._driver = driver
-        if not driver.has_migrations:
-            with closing(driver.connect()) as connection:
-                its_table.create(connection)
-        super().__init__(log, name, lambda: Relay(log, name, its_table))
+        self._relays = relay
+        self._tracked_queues: set[str] = set()  # their topics are set up for jobs with references
+        self._prepare()
+        super().__init__(log, name, "outbox", driver, (lambda: Relay(log, name, driver, its_table)) if relay else None)
         log.pending_jobs.append(self._find_job)
 
     def append(
@@ -77,21 +77,33 @@ class Outbox(Connector):
         It reaches the topic after the commit, and never after a rollback. A missing topic is created. Raises `Error`
         ("RECORD_TOO_LARGE") for more than 1 MiB, and the driver's own exceptions.
         """
-        self._runner()
-        if not _TOPIC.fullmatch(check_name(topic, "topic")):
-            raise ValueError(f"{topic!r} is not a valid topic name")
-        headers = traced(headers)
-        pairs = list(headers.items() if isinstance(headers, Mapping) else headers or ())
-        _core.Draft(value, key, pairs, timestamp, None, None)  # validates the types
-        if (millis := self._log.native.now_millis() if timestamp is None else to_millis(timestamp)) < 0:
-            raise ValueError(f"the timestamp must not be before 1970, but is {timestamp}")
-        encoded = [(_to_bytes(name), _to_bytes(text)) for name, text in pairs]
-        stored_key = None if key is None else _to_bytes(key)
-        stored_value = None if isinstance(value, _core.Delete) else _to_bytes(value)
-        size = len(stored_key or b"") + len(stored_value or b"") + _RECORD_OVERHEAD_BYTES
-        if (size := size + sum(len(a) + len(b) + _HEADER_OVERHEAD_BYTES for a, b in encoded)) > _MAX_RECORD_BYTES:
-            raise Error(f"the record has about {size} bytes, but the limit is {_MAX_RECORD_BYTES}", "RECORD_TOO_LARGE")
-        self._table.insert(transaction, Event(topic, -1, 0, stored_key, stored_value, encoded, millis))
+        self._insert(transaction, self._rows(topic, [(key, value, traced(headers))], timestamp))
+
+    async def aappend(
+        self,
+        transaction: Any,
+        topic: str,
+        value: Value,
+        *,
+        key: Bytes | None = None,
+        headers: Headers | None = None,
+        timestamp: datetime | None = None,
+    ) -> None:
+        """`append` for an `AsyncSession`, an `AsyncConnection`, or a connection of asyncpg or async psycopg."""
+        await self._ainsert(transaction, self._rows(topic, [(key, value, traced(headers))], timestamp))
+
+    def extend(self, transaction: Any, topic: str, values: Iterable[Item], *, headers: Headers | None = None) -> None:
+        """Adds many records, with far fewer statements than `append`. If one is invalid, none is added.
+
+        Each item is a value, (key, value), or (key, value, headers). `headers` are added to every record.
+        """
+        self._insert(transaction, self._rows(topic, with_headers(values, headers), None))
+
+    async def aextend(
+        self, transaction: Any, topic: str, values: Iterable[Item], *, headers: Headers | None = None
+    ) -> None:
+        """`extend` for the transactions that `aappend` takes."""
+        await self._ainsert(transaction, self._rows(topic, with_headers(values, headers), None))
 
     @overload
     def put(self, transaction: Any, task: Task[_P, Any], /, *args: _P.args, **kwargs: _P.kwargs) -> None: ...
@@ -108,27 +120,63 @@ class Outbox(Connector):
         supported. A delay counts from this call.
         """
         call = call_of(task, args, kwargs)
-        if call.queue.log.identity != self._log.identity:
-            raise Error(f"queue {call.queue.name} belongs to another log", "WRONG_LOG")
-        if not call.is_tracked:
-            due = call.queue.due(call.when)
-            self.append(transaction, call.queue.name, call.value, headers=call.headers(), timestamp=due)
-            return None
-        job = DeferredJob(call)
-        self.append(transaction, job.topic.name, job.value, key=job.key, headers=job.headers, timestamp=job.timestamp)
-        return job.ref
+        if self._needs_topics(call):
+            off_loop(partial(self._open_topics, call))
+        rows, ref = self._job(call)
+        self._insert(transaction, rows)
+        return ref
+
+    @overload
+    async def aput(self, transaction: Any, task: Task[_P, Any], /, *args: _P.args, **kwargs: _P.kwargs) -> None: ...
+    @overload
+    async def aput(
+        self, transaction: Any, task: TrackedTask[_P, _R], /, *args: _P.args, **kwargs: _P.kwargs
+    ) -> JobRef[_R]: ...
+    async def aput(
+        self, transaction: Any, task: Task[..., Any] | TrackedTask[..., Any], /, *args: Any, **kwargs: Any
+    ) -> JobRef[Any] | None:
+        """`put` for the transactions that `aappend` takes."""
+        call = call_of(task, args, kwargs)
+        if self._needs_topics(call):
+            await in_thread(self._open_topics, call)
+        rows, ref = self._job(call)
+        await self._ainsert(transaction, rows)
+        return ref
+
+    def pending(self, transaction: Any) -> list[_core.Record]:
+        """Returns the records and jobs that the open transaction has added, for tests that never commit.
+
+        Their offset is -1. In a database in memory, the result includes the commits since the last `catch_up`.
+        """
+        rows = self._driver.run(transaction, self._table.uncommitted(self._table.committed_id()))
+        return [_to_record(row) for row in rows]
+
+    async def apending(self, transaction: Any) -> list[_core.Record]:
+        """`pending` for the transactions that `aappend` takes."""
+        rows = await self._driver.arun(transaction, self._table.uncommitted(await in_thread(self._table.committed_id)))
+        return [_to_record(row) for row in rows]
 
     def backlog(self) -> Backlog:
         """Queries the database, in any process. In PostgreSQL, the cost grows with the number of rows."""
-        with closing(self._driver.connect()) as connection:
-            rows, millis = self._table.backlog(connection, self._table.last_id(connection))
+        with closing(self._driver.connect()) as link:
+            rows, millis = self._table.backlog(link)
         return Backlog(rows, 0 if millis is None else max(self._log.native.now_millis() - millis, 0) / 1000)
 
     def catch_up(self, timeout: Duration | None = None) -> None:
-        """Waits until the log has all rows that are committed now, whichever process relays. Raises `TimeoutError`."""
-        with closing(self._driver.connect()) as connection:
-            last_id = self._table.last_id(connection)
-            self._wait_until(lambda: not self._table.has_backlog(connection, last_id), timeout)
+        """Waits until the log has all rows that are committed now, whichever process relays.
+
+        Raises `TimeoutError`, and `Error` ("WRONG_LOG") if the table belongs to another log.
+        """
+        last_id: int | None = None
+
+        def is_done() -> bool:
+            nonlocal last_id
+            if last_id is None:
+                last_id = self._table.last_id(link, relays=self._relays)
+            return last_id is not None and not self._table.has_backlog(link, last_id)
+
+        with closing(self._driver.connect()) as link:
+            self._wait_until(is_done, timeout)
 
     def close(self) -> None:
         """Ends the relay after its current batch. Another process then takes over. `append` raises `Closed`.
@@ -139,11 +187,53 @@ class Outbox(Connector):
             self._log.pending_jobs.remove(self._find_job)
         super().close()
 
+    def _prepare(self) -> None:
+        """Raises only for wrong arguments. The relay reports all other errors, and retries."""
+        try:
+            self._table.prepare(relays=self._relays)
+        except Exception as error:
+            if isinstance(error, TypeError | ValueError) and not self._driver.has_migrations:
+                raise
+            logger.debug("cannot prepare the outbox table yet", exc_info=True)
+
+    def _rows(self, topic: str, items: Iterable[Item], timestamp: datetime | None) -> list[Event]:
+        self._runner()
+        if (millis := self._log.native.now_millis() if timestamp is None else to_millis(timestamp)) < 0:
+            raise ValueError(f"the timestamp must not be before 1970, but is {timestamp}")
+        return to_rows(topic, items, millis)
+
+    def _insert(self, transaction: Any, rows: list[Event]) -> None:
+        if self._table.must_prepare:
+            off_loop(self._prepare)
+        if rows:
+            self._driver.run(transaction, self._table.insert(rows))
+
+    async def _ainsert(self, transaction: Any, rows: list[Event]) -> None:
+        if self._table.must_prepare:
+            await in_thread(self._prepare)
+        if rows:
+            await self._driver.arun(transaction, self._table.insert(rows))
+
+    def _needs_topics(self, call: Call) -> bool:
+        if call.queue.log.identity != self._log.identity:
+            raise Error(f"queue {call.queue.name} belongs to another log", "WRONG_LOG")
+        return call.is_tracked and call.queue.name not in self._tracked_queues
+
+    def _open_topics(self, call: Call) -> None:
+        DeferredJob(call)  # the first one of a queue creates and alters topics, which waits for fsyncs
+        self._tracked_queues.add(call.queue.name)
+
+    def _job(self, call: Call) -> tuple[list[Event], JobRef[Any] | None]:
+        if not call.is_tracked:
+            item = None, call.value, traced(call.headers())
+            return self._rows(call.queue.name, [item], call.queue.due(call.when)), None
+        job = DeferredJob(call)
+        return self._rows(job.topic.name, [(job.key, job.value, job.headers)], job.timestamp), job.ref
+
     def _find_job(self, topic: str, key: str) -> _core.Record | None:
-        with self._driver.reading() as connection:
-            row = self._table.find(connection, topic, key)
-        return None if row is None else _core.make_record(topic, 0, -1, row.draft())
+        row = self._driver.query(self._table.find(topic, key))
+        return None if row is None else _to_record(row)
 
 
-def _to_bytes(text: Bytes) -> bytes:
-    return text.encode(errors="surrogateescape") if isinstance(text, str) else bytes(text)
+def _to_record(row: Event) -> _core.Record:
+    return _core.make_record(row.topic, 0, -1, row.draft())

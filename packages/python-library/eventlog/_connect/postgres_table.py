@@ -1,212 +1,147 @@
-"""The outbox table in PostgreSQL, which is a queue: the relay deletes the rows that the log has stored.
-
-A position is the last batch, "NUMBER IDS TOKENS", so that its rows can still be deleted after a crash. The database
-also stores the number, and a mismatch reveals that one of the two was restored. src/components/connect/postgres
-explains the trigger that orders the rows.
-"""
+"""The outbox table in PostgreSQL. Appends use the table that the relay's connection finds, whatever their own path."""
 
 import math
 import re
-from typing import Any
+from collections.abc import Sequence
+from contextlib import closing
 
-from eventlog._base.errors import Error, logger
-from eventlog._base.waiting import monotonic, wait
-from eventlog._connect.database import Driver, create_if_missing, execute, table_exists
-from eventlog._connect.dead_letters import Event
-from eventlog._connect.table import MAX_BATCH_BYTES, MAX_BATCH_ROWS, POLL_SECONDS, Batch, read_schema, with_id
+from eventlog._base.errors import Error
+from eventlog._base.waiting import monotonic
+from eventlog._connect.claims import Claim, ClaimRow, is_in_memory
+from eventlog._connect.dead_letters import Event, StoredHeaders
+from eventlog._connect.postgres_reader import (
+    FIELDS,
+    MILLIS,
+    NOTIFY_SECONDS,
+    PostgresReader,
+    count_batches,
+    create_table,
+    to_event,
+)
+from eventlog._connect.table import stored_position
+from eventlog._database.driver import Driver
+from eventlog._database.link import Link
+from eventlog._database.statements import Statement, Steps, statement
+from eventlog._database.tables import TableName, locate
+from eventlog._topics.log_state import LogState
 
-_DEFAULT_TABLE = "public.eventlog_outbox"  # in the schema file
+_UNSUPPORTED_IN_SCHEMA = "$'%\\:"  # statements contain the name in string literals
+_ROWS_PER_INSERT = 400  # a statement is limited to 1 GB
 
-# Transactions that NOTIFY commit one at a time. A process therefore notifies only once per interval, and the relay
-# polls frequently for longer than that after each notification.
-_NOTIFY_SECONDS = 0.05
-_FAST_POLLS_SECONDS = 0.1
-_FAST_POLL_SECONDS = 0.01
-
-_INSERT = """INSERT INTO {table}(topic, key_bytes, value_bytes, headers_bytes, timestamp)
-    VALUES (CAST(:topic AS text), :key, :value, CAST(:headers AS bytea[]),
-            timestamptz 'epoch' + CAST(:millis AS bigint) * interval '1 ms')"""
+_INSERT = """INSERT INTO {table}(topic, timestamp, key_bytes, value_bytes, headers_bytes)
+    SELECT CAST(:topic AS text), timestamptz 'epoch' + CAST(:millis AS bigint) * interval '1 ms', """
+_ONE_ROW = "CAST(:key AS bytea), CAST(:value AS bytea), CAST(:headers AS text)::bytea[]"
+_MANY_ROWS = """key, value, headers::bytea[]
+    FROM unnest(CAST(:key AS bytea[]), CAST(:value AS bytea[]), CAST(:headers AS text[]))
+    AS given(key, value, headers)"""
 
 # A transaction that has notified cannot be prepared.
-_INSERT_AND_NOTIFY = f"""WITH added AS ({_INSERT})
-    SELECT pg_notify('eventlog_outbox', '{{table}}') WHERE current_setting('max_prepared_transactions') = '0'"""
+_AND_NOTIFY = """WITH added AS ({insert})
+    SELECT pg_notify('eventlog_outbox', '{table}'::regclass::oid::text)::text
+    WHERE current_setting('max_prepared_transactions') = '0'"""
 
-_MILLIS = "floor(extract(epoch FROM timestamp) * 1000)::bigint"
-
-_FIELDS = f"""id, topic::text AS topic, coalesce(key_bytes, convert_to(key, 'UTF8')) AS key,
-    coalesce(value_bytes, convert_to(value, 'UTF8')) AS value,
-    coalesce(headers_bytes, ARRAY(SELECT convert_to(part, 'UTF8') FROM jsonb_each_text(headers) AS header(name, value),
-                                  unnest(ARRAY[name, header.value]) AS part)) AS headers,
-    {_MILLIS} AS millis"""
-
-_READ = f"""SELECT {_FIELDS}, token::text AS token, number, size
-    FROM (SELECT *, sum(size) OVER (ORDER BY number, id) - size AS size_before
-          FROM (SELECT id, token, {{number}} AS number, topic, key, value, headers, timestamp, key_bytes, value_bytes,
-                       headers_bytes, coalesce(octet_length(value_bytes), octet_length(value), 0) AS size
-                FROM {{table}} ORDER BY {{number}}, id LIMIT {MAX_BATCH_ROWS}) AS next) AS counted
-    WHERE size_before < {MAX_BATCH_BYTES} ORDER BY number, id"""
-
-# The next batch makes the deletion durable. If a crash loses it before that, the next reader repeats it.
-_DELETE = """WITH gone AS (
-        DELETE FROM {table} AS here USING unnest(CAST(:ids AS bigint[]), CAST(:tokens AS uuid[])) AS given(id, token)
-        WHERE here.id = given.id AND here.token = given.token)
-    SELECT setval('{table}_batches', CAST(:number AS bigint)), set_config('synchronous_commit', 'off', true)"""
-
-# With synchronous_commit=off, a crash can lose visible transactions. A synchronous commit flushes all earlier ones.
-_MAKE_DURABLE = "SELECT set_config('synchronous_commit', 'on', true), pg_logical_emit_message(true, 'eventlog', '')"
-
-_DESCRIBE = """SELECT EXISTS (SELECT FROM pg_index WHERE indrelid = '{table}'::regclass
-                      AND pg_get_expr(indexprs, indrelid) = 'COALESCE(commit_number, id)') AS has_fast_layout,
-    EXISTS (SELECT FROM pg_trigger WHERE tgrelid = '{table}'::regclass AND tgname = 'number_at_commit'
-            AND tgenabled IN ('O', 'A')) AS has_trigger"""
-
-# If the relay's machine dies, keepalives make the server end the session and release its lock.
-_SETTINGS = """SET default_transaction_isolation = 'read committed'; SET lock_timeout = '10s';
-    SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 4;
-    LISTEN eventlog_outbox"""
+# A visible row whose transaction is in progress is our own. Savepoints have later IDs, which xmin holds modulo 2^32.
+_UNCOMMITTED = f"""SELECT {FIELDS} FROM {{table}},
+        LATERAL (SELECT pg_current_xact_id_if_assigned()::text::bigint) AS own(xact),
+        LATERAL (SELECT (xmin::text::bigint - own.xact) & 4294967295) AS later(distance)
+    WHERE CASE WHEN later.distance < 2147483648
+               THEN pg_xact_status((own.xact + later.distance)::text::xid8) = 'in progress' END ORDER BY id"""
 
 
 class PostgresTable:
-    def __init__(self, table: str, driver: Driver) -> None:
+    def __init__(self, log: LogState, name: str, driver: Driver, table: str) -> None:
         if not isinstance(table, str) or not re.fullmatch(r"([a-z_][a-z0-9_]*\.)?[a-z_][a-z0-9_]*", table):
             raise ValueError(f"table must consist of lowercase letters, digits and '_', with any schema, not {table!r}")
-        self._table = table if "." in table else f"public.{table}"
+        self._log = log
+        self._name = name
         self._driver = driver
+        schema, _, bare_name = table.rpartition(".")
+        self._given = self._table = TableName(schema, bare_name)
+        self._claim = Claim(name)
         self._next_notification = -math.inf
+        self.must_prepare = True
 
-    def create(self, connection: Any) -> None:
-        create_if_missing(connection, self._table, read_schema("postgres_outbox").replace(_DEFAULT_TABLE, self._table))
+    def prepare(self, *, relays: bool) -> None:
+        """Finds the table. It is not created again if a log has used it, because that would hide its loss."""
+        with closing(self._driver.connect()) as link, link.transaction():
+            table = self._locate(link)
+            if not table.exists(link) and not stored_position(self._log, self._name):
+                row = ClaimRow(link, table, "outbox", table.name)
+                row.lock()
+                if not table.exists(link) and ((claim := row.read()) is None or is_in_memory(claim.owner)):
+                    create_table(link, table)
+        self.must_prepare = False
 
-    def open_reader(self, position: str) -> "_Reader":
-        connection = self._driver.connect()
-        try:
-            return _Reader(connection, self._table, position)
-        except BaseException:
-            connection.close()
-            raise
+    def open_reader(self, link: Link, position: str, *, adopts: bool) -> PostgresReader:
+        with link.transaction():
+            table = self._locate(link)
+        reader = PostgresReader(link, table, self._name, self._claim, self._log.native.lineage())
+        reader.open(position, adopts=adopts)
+        self.must_prepare = False
+        return reader
 
-    def insert(self, transaction: Any, row: Event) -> None:
-        sql = _INSERT
-        if (now := monotonic()) >= self._next_notification:
-            sql, self._next_notification = _INSERT_AND_NOTIFY, now + _NOTIFY_SECONDS
-        headers = [part for header in row.headers for part in header] or None
-        fields = {"topic": row.topic, "key": row.key, "value": row.value, "headers": headers, "millis": row.millis}
-        execute(transaction, sql.format(table=self._table), **fields)
+    def insert(self, rows: Sequence[Event]) -> Steps[None]:
+        for start in range(0, len(rows), _ROWS_PER_INSERT):
+            part = rows[start : start + _ROWS_PER_INSERT]
+            fields: dict[str, object] = {"topic": part[0].topic, "millis": part[0].millis}
+            if len(part) == 1:
+                fields.update(key=part[0].key, value=part[0].value, headers=_to_array(part[0].headers))
+            else:
+                fields.update(key=[row.key for row in part], value=[row.value for row in part])
+                fields.update(headers=[_to_array(row.headers) for row in part])
+            sql = _INSERT.format(table=self._table) + (_ONE_ROW if len(part) == 1 else _MANY_ROWS)
+            if (now := monotonic()) >= self._next_notification:
+                sql, self._next_notification = _AND_NOTIFY.format(insert=sql, table=self._table), now + NOTIFY_SECONDS
+            yield Statement(sql, fields)
 
-    def last_id(self, connection: Any) -> int:
-        return int(execute(connection, f"SELECT coalesce(max(id), 0) FROM {self._table}")[0][0])
+    def uncommitted(self, committed_id: int) -> Steps[list[Event]]:
+        return [to_event(*row) for row in (yield statement(_UNCOMMITTED.format(table=self._table)))]
 
-    def backlog(self, connection: Any, last_id: int) -> tuple[int, int | None]:
-        sql = f"SELECT count(*), min({_MILLIS}) FROM {self._table} WHERE id <= :id"
-        [(rows, millis)] = execute(connection, sql, id=last_id)
+    def committed_id(self) -> int:
+        return 0  # rows name their transaction
+
+    def find(self, topic: str, key: str) -> Steps[Event | None]:
+        sql = f"SELECT {FIELDS} FROM {self._table} WHERE topic = CAST(:topic AS text) AND key_bytes = :key"
+        rows = yield statement(sql, topic=topic, key=key.encode())
+        return to_event(*rows[0]) if rows else None
+
+    def last_id(self, link: Link, *, relays: bool) -> int | None:
+        with link.transaction():
+            if not (table := self._locate(link)).exists(link):
+                return None
+            if relays and self._owner_of(link, table) != self._log.native.lineage():
+                return None
+            return int(link.execute(f"SELECT coalesce(max(id), 0) FROM {table}")[0][0])
+
+    def has_backlog(self, link: Link, last_id: int) -> bool:
+        return bool(link.execute(f"SELECT 1 FROM {self._table} WHERE id <= :id LIMIT 1", id=last_id))
+
+    def backlog(self, link: Link) -> tuple[int, int | None]:
+        with link.transaction():
+            [(rows, millis)] = link.execute(f"SELECT count(*), min({MILLIS}) FROM {self._locate(link)}")
         return rows, millis
 
-    def has_backlog(self, connection: Any, last_id: int) -> bool:
-        return bool(execute(connection, f"SELECT 1 FROM {self._table} WHERE id <= :id LIMIT 1", id=last_id))
-
-    def find(self, connection: Any, topic: str, key: str) -> Event | None:
-        sql = f"SELECT {_FIELDS} FROM {self._table} WHERE topic = :topic AND key_bytes = :key"
-        return next((_to_event(*row) for row in execute(connection, sql, topic=topic, key=key.encode())), None)
-
-
-class _Reader:
-    def __init__(self, connection: Any, table: str, position: str) -> None:
-        self._connection = connection
+    def _locate(self, link: Link) -> TableName:
+        table = self._given
+        if not table.schema:
+            table = locate(link, table.name, lambda found: self._has_our_position(link, found))
+        if any(letter in table.schema for letter in _UNSUPPORTED_IN_SCHEMA):
+            raise Error(f"an outbox needs a schema whose name has none of {_UNSUPPORTED_IN_SCHEMA}, not {table.schema}")
         self._table = table
-        self._fast_polls_end = -math.inf
-        if hasattr(connection, "add_notify_handler"):  # psycopg 3 would collect the notifications
-            connection.add_notify_handler(lambda notification: None)
-        execute(connection, _SETTINGS)
-        lock = "SELECT pg_try_advisory_lock(hashtextextended(:name, 0))"
-        if execute(connection, lock, name=f"outbox {table}") != [(True,)]:
-            raise Error(f"another relay has locked {table}, or a pooler shares this connection", "LOCKED")
-        if not table_exists(connection, table):
-            raise Error(f"the table {table} does not exist")
-        self._has_fast_layout = self._inspect()
-        self._batches = self._count_batches()
-        if position:
-            self._compare(position)
-            self.note_stored(position)
-        elif self._batches > 0:
-            logger.warning(
-                "this log has no position for the outbox, but %s has delivered events before; they are missing here "
-                "if the log is new or was restored from a backup",
-                table,
-            )
+        return table
 
-    def read(self) -> Batch | None:
-        if not (rows := _whole_transactions(self._next_rows())):
-            return None
-        if any(row[-2] is None for row in rows):
-            raise Error(f"a row of {self._table} was added without the trigger number_at_commit")
-        if self._count_batches() != self._batches:  # by the restore of a dump, which the next reader diagnoses
-            raise Error(f"{self._table}_batches was changed while the relay was running")
-        execute(self._connection, _MAKE_DURABLE)
-        ids, tokens = ",".join(str(row[0]) for row in rows), ",".join(row[-3] for row in rows)
-        return Batch([_to_event(*row[:-2]) for row in rows], f"{self._batches + 1} {{{ids}}} {{{tokens}}}", {})
+    def _has_our_position(self, link: Link, table: TableName) -> bool:
+        if not stored_position(self._log, self._name):
+            return False
+        owner = self._owner_of(link, table)
+        return count_batches(link, table) > 0 if owner is None else owner == self._log.native.lineage()
 
-    def note_stored(self, position: str) -> None:
-        number, ids, tokens = position.split(" ")
-        execute(self._connection, _DELETE.format(table=self._table), ids=ids, tokens=tokens, number=int(number))
-        self._batches = int(number)
-
-    def wait(self, wake: int) -> None:
-        if isinstance(notifications := self._connection.notifies, list):  # of psycopg2
-            notifications.clear()
-        pause = _FAST_POLL_SECONDS if monotonic() < self._fast_polls_end else POLL_SECONDS
-        if wait([wake, self._connection.fileno()], monotonic() + pause):
-            self._fast_polls_end = monotonic() + _FAST_POLLS_SECONDS
-
-    def close(self) -> None:
-        self._connection.close()
-
-    def _next_rows(self) -> list[tuple[Any, ...]]:
-        """Repeats the query if the table has just been upgraded."""
-        while True:
-            number = "coalesce(commit_number, id)" if self._has_fast_layout else "commit_number"
-            rows = execute(self._connection, _READ.format(table=self._table, number=number))
-            if not rows or self._inspect() == self._has_fast_layout:
-                return rows
-            self._has_fast_layout = not self._has_fast_layout
-
-    def _count_batches(self) -> int:
-        [(batches,)] = execute(self._connection, f"SELECT last_value FROM {self._table}_batches")
-        return int(batches)
-
-    def _inspect(self) -> bool:
-        [(has_fast_layout, has_trigger)] = execute(self._connection, _DESCRIBE.format(table=self._table))
-        if has_fast_layout and not has_trigger:
-            raise Error(f"the trigger number_at_commit of {self._table} is missing or disabled: run its schema again")
-        return bool(has_fast_layout)
-
-    def _compare(self, position: str) -> None:
-        """The database may be one batch behind, because a batch is stored in the log before it is deleted."""
-        if not re.fullmatch(r"\d+ \S+ \S+", position):
-            raise Error("the stored position belongs to another kind of source: choose a new name")
-        if (in_log := int(position.partition(" ")[0])) - self._batches in (0, 1):
-            return
-        what, remedy = "the database", "Delete the rows that the log already contains"
-        if self._batches > in_log:
-            what, remedy = "another log has read the outbox, or this log", "Insert the missing events again, if you can"
-        raise Error(
-            f"{what} was restored from a backup: batch {in_log} of {self._table} is the last one in the log, but batch "
-            f"{self._batches} is the last one that the database delivered. {remedy}. Then run "
-            f"SELECT setval('{self._table}_batches', {in_log})",
-            "DURABLE_DATA_MISSING",
-        )
+    def _owner_of(self, link: Link, table: TableName) -> str | None:
+        claim = ClaimRow(link, table, "outbox", table.name).read()
+        return None if claim is None else claim.owner
 
 
-def _whole_transactions(rows: list[tuple[Any, ...]]) -> list[tuple[Any, ...]]:
-    """At a limit, the last transaction may be incomplete, so it is left for the next batch unless it is alone."""
-    if len(rows) < MAX_BATCH_ROWS and sum(row[-1] for row in rows) < MAX_BATCH_BYTES:
-        return rows
-    return [row for row in rows if row[-2] != rows[-1][-2]] or rows
-
-
-def _to_event(id: int, topic: str, key: Any, value: Any, parts: list[Any], millis: int, token: str = "") -> Event:
-    headers = [(bytes(name or b""), _to_bytes(text)) for name, text in zip(parts[::2], parts[1::2], strict=False)]
-    return Event(topic, -1, id, _to_bytes(key), _to_bytes(value), with_id(headers, token) if token else headers, millis)
-
-
-def _to_bytes(value: bytes | memoryview | None) -> bytes | None:
-    return None if value is None else bytes(value)
+def _to_array(headers: StoredHeaders) -> str | None:
+    """Returns the literal of a bytea[] with alternating names and values. An array of arrays cannot be ragged."""
+    parts = [part.encode() if isinstance(part, str) else part for header in headers for part in header]
+    return "{" + ",".join("NULL" if part is None else f'"\\\\x{part.hex()}"' for part in parts) + "}" if parts else None

@@ -1,9 +1,14 @@
 """Copies the rows of an outbox table to the log, atomically with its position."""
 
+from collections.abc import Sequence
+from contextlib import ExitStack, closing
+
 from eventlog import _core
 from eventlog._base.errors import Error, logger
 from eventlog._connect.dead_letters import Event, dead_letter_topic, to_dead_letter
+from eventlog._connect.supervisor import Failure
 from eventlog._connect.table import Batch, Table, TableReader, stored_position, to_position
+from eventlog._database.driver import Driver
 from eventlog._topics.log_state import LogState
 
 _PART_BYTES = 4 << 20  # a larger dead letter could exceed the limit for a write
@@ -11,35 +16,37 @@ _PART_BYTES = 4 << 20  # a larger dead letter could exceed the limit for a write
 
 class Relay:
     _member: _core.Member
+    _reader: TableReader
 
-    def __init__(self, log: LogState, name: str, table: Table) -> None:
+    def __init__(self, log: LogState, name: str, driver: Driver, table: Table) -> None:
         self._log = log
         self._name = name
+        self._driver = driver
         self._table = table
-        self._reader: TableReader | None = None
+        self._opened = ExitStack()
         self._topics: dict[str, _core.Topic] = {}
 
     def open(self, member: _core.Member) -> None:
         self._member = member
-        self._reader = self._table.open_reader(stored_position(self._log, self._name))
+        link = self._opened.enter_context(closing(self._driver.connect()))
+        position = stored_position(self._log, self._name)
+        self._reader = self._table.open_reader(link, position, adopts=member.is_adopting())
+        self._opened.callback(self._reader.close)
+        if position and self._reader.is_at_start:  # after an adoption
+            self._store(Batch([], "", {}))
 
     def move(self) -> bool:
-        assert self._reader is not None
-        if (batch := self._reader.read()) is None:
-            return False
-        self._store(batch)
-        self._reader.note_stored(batch.position)
-        return True
+        return self._reader.move(self._store)
+
+    def failures(self) -> Sequence[Failure]:
+        return []  # a row that the log rejects is a dead letter
 
     def wait(self, wake: int) -> None:
-        assert self._reader is not None
         self._reader.wait(wake)
 
     def close(self) -> None:
         self._topics.clear()  # one may have been deleted
-        reader, self._reader = self._reader, None
-        if reader is not None:
-            reader.close()
+        self._opened.close()
 
     def _store(self, batch: Batch) -> None:
         errors = dict(batch.errors)

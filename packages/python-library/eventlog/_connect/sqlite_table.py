@@ -1,233 +1,183 @@
-"""The outbox table in SQLite. Row IDs are in commit order, and a position is the last relayed row: "ID TOKEN".
+"""The outbox table in SQLite. The relay deletes no rows, so `insert` deletes those that have been relayed."""
 
-The relay never writes, because that makes the application's deferred transactions fail with SQLITE_BUSY. `insert`
-deletes relayed rows instead.
-"""
-
+import math
 import os
-import sys
+from collections.abc import Mapping, Sequence
 from contextlib import closing
-from typing import Any
 
 from eventlog._base.errors import Error, logger
-from eventlog._connect.commit_watch import CommitWatch
-from eventlog._connect.database import Driver, execute
-from eventlog._connect.dead_letters import Event, StoredHeaders
-from eventlog._connect.table import (
-    MAX_BATCH_BYTES,
-    MAX_BATCH_ROWS,
-    POLL_SECONDS,
-    Batch,
-    read_schema,
-    stored_position,
-    with_id,
-)
+from eventlog._base.waiting import monotonic
+from eventlog._connect.claims import Action, Claim, TableState, is_in_memory
+from eventlog._connect.dead_letters import Event
+from eventlog._connect.sqlite_reader import TABLE, Position, SqliteReader, claim_row
+from eventlog._connect.sqlite_rows import MILLIS, encode_headers, read_rows
+from eventlog._connect.table import read_schema, stored_position
+from eventlog._database.driver import Driver
+from eventlog._database.link import Link
+from eventlog._database.statements import Statement, Steps, statement
 from eventlog._topics.log_state import LogState
 
 _INSERT = """INSERT INTO eventlog_outbox(topic, key, value, headers, timestamp)
     VALUES (:topic, :key, :value, :headers, :millis)"""
 
+_CAN_DELETE = """SELECT 1 FROM sqlite_master
+    WHERE name = 'eventlog_owners' AND (SELECT min(id) FROM eventlog_outbox) < :id"""
+
 # Matching the row's random token ensures that nothing is deleted from a different database.
-_DELETE = """DELETE FROM eventlog_outbox WHERE id IN (SELECT id FROM eventlog_outbox
-    WHERE id < (SELECT id FROM eventlog_outbox WHERE id = :id AND token = :token) ORDER BY id LIMIT 1000)"""
+_DELETE = """DELETE FROM eventlog_outbox WHERE id IN (SELECT id FROM eventlog_outbox WHERE id < (
+        SELECT id FROM eventlog_outbox, eventlog_owners
+        WHERE id = :id AND token = :token AND kind = 'outbox' AND name = 'eventlog_outbox' AND owner = :owner)
+    ORDER BY id LIMIT :limit)"""
 
-# Tables of older releases accept timestamps as text.
-_MILLIS = """CAST(CASE WHEN typeof(timestamp) IN ('integer', 'real') THEN timestamp
-    ELSE round((julianday(timestamp) - 2440587.5) * 86400000) END AS INTEGER)"""
+_DISCARD = """DELETE FROM eventlog_outbox
+    WHERE :all OR id <= (SELECT id FROM eventlog_outbox WHERE id || ' ' || lower(hex(token)) = :last_row)"""
 
-_READ = f"""SELECT id, topic,
-    CASE typeof(key) WHEN 'blob' THEN key ELSE CAST(key AS TEXT) END,
-    CASE typeof(value) WHEN 'blob' THEN value ELSE CAST(value AS TEXT) END,
-    headers, typeof(headers) = 'blob', {_MILLIS}, token
-    FROM eventlog_outbox WHERE id > ? ORDER BY id LIMIT {MAX_BATCH_ROWS}"""
+_COUNT_DELETED = """SELECT coalesce((SELECT min(id) - 1 FROM eventlog_outbox),
+    (SELECT seq FROM sqlite_sequence WHERE name = 'eventlog_outbox'), 0)"""
 
-_CHECK = """SELECT (SELECT token FROM eventlog_outbox WHERE id = :id),
-    coalesce((SELECT seq FROM sqlite_sequence WHERE name = 'eventlog_outbox'), 0)"""
+_LAST_ID = "SELECT coalesce(max(id), 0) FROM eventlog_outbox"
+
+# The thread that opens or closes the outbox may itself hold the write lock, as a test's rollback fixture does.
+_WAIT_BRIEFLY = "PRAGMA busy_timeout = 250"
 
 
 class SqliteTable:
+    must_prepare = False  # a second connection would wait for the caller's own write lock
+
     def __init__(self, log: LogState, name: str, driver: Driver) -> None:
         self._log = log
         self._name = name
         self._driver = driver
+        self._claim = Claim(name)
+        self._exists = False
+        self._waits_for_commit_until = -math.inf  # of the application's transaction in which `prepare` has claimed it
 
-    def create(self, connection: Any) -> None:
-        _check_wal(connection)
-        if not execute(connection, "SELECT 1 FROM sqlite_master WHERE name = 'eventlog_outbox'"):
-            execute(connection, read_schema("sqlite_outbox"))
+    def prepare(self, *, relays: bool) -> None:
+        """Claims the table now, so that the rows of an earlier log in memory are discarded before new ones arrive."""
+        with closing(self._driver.join() or self._impatient(self._driver.connect())) as link:
+            self._check_wal(link)
+            self._exists = TABLE.exists(link)
+            if relays:
+                self._open(link, self._position(), adopts=False, is_first=True)
+            elif not self._exists and self._position().id == 0:
+                with link.transaction(writes=True):
+                    link.execute(read_schema("sqlite_outbox"))
+                self._exists = not link.is_open()
 
-    def open_reader(self, position: str) -> "_Reader":
-        connection = self._driver.connect()
-        try:
-            return _Reader(connection, self._name, position)
-        except BaseException:
-            connection.close()
-            raise
-
-    def insert(self, transaction: Any, row: Event) -> None:
-        id, token = self._position()
-        if id > 0:
-            execute(transaction, _DELETE, id=id, token=token)
-        headers = _encode_headers(row.headers) or None
-        execute(transaction, _INSERT, topic=row.topic, key=row.key, value=row.value, headers=headers, millis=row.millis)
-
-    def last_id(self, connection: Any) -> int:
-        return int(execute(connection, "SELECT coalesce(max(id), 0) FROM eventlog_outbox")[0][0])
-
-    def backlog(self, connection: Any, last_id: int) -> tuple[int, int | None]:
-        first = f"SELECT id, {_MILLIS} FROM eventlog_outbox WHERE id > :id AND id <= :last ORDER BY id LIMIT 1"
-        rows = execute(connection, first, id=self._position()[0], last=last_id)
-        return (last_id - rows[0][0] + 1, rows[0][1]) if rows else (0, None)
-
-    def has_backlog(self, connection: Any, last_id: int) -> bool:
-        return self.backlog(connection, last_id)[0] > 0
-
-    def find(self, connection: Any, topic: str, key: str) -> Event | None:
-        sql = (
-            "SELECT id, value, headers, timestamp FROM eventlog_outbox WHERE id > :id AND topic = :topic AND key = :key"
-        )
-        for id, value, headers, millis in execute(
-            connection, sql, id=self._position()[0], topic=topic, key=key.encode()
-        ):
-            return Event(topic, -1, id, key, value, _decode_headers(headers), millis)
-        return None
-
-    def _position(self) -> tuple[int, bytes]:
-        return _parse(stored_position(self._log, self._name))
-
-
-class _Reader:
-    def __init__(self, connection: Any, name: str, position: str) -> None:
-        self._path = _check_wal(connection)
-        connection.text_factory, connection.row_factory = bytes, None
-        self._connection = connection
-        self._name = name
-        self._id, self._token = _parse(position)
-        self._check_position(may_be_deleted=False)
-        self._files = self._identify_files()
-        if self._id == 0:
-            self._warn_of_deleted_rows()
-        if sys.platform != "win32":  # the application may have just created the -wal file
-            _sync(os.path.dirname(self._path), os.O_RDONLY)
-        self._watch = CommitWatch(self._path + "-wal")
-
-    def read(self) -> Batch | None:
-        if self._identify_files() != self._files:
-            raise Error(f"{self._path} was replaced")
-        # Read and sync within one transaction, so that a checkpoint cannot overwrite the rows before they are durable.
-        self._connection.execute("BEGIN")
-        try:
-            self._check_position(may_be_deleted=True)
-            if (batch := self._read_rows()) is not None:
-                # Closing a descriptor of the database or its -shm file would release SQLite's locks. This has none.
-                _sync(self._path + "-wal", os.O_RDWR if sys.platform == "win32" else os.O_RDONLY)
-            return batch
-        finally:
-            self._connection.execute("COMMIT")
-
-    def note_stored(self, position: str) -> None:
-        self._id, self._token = _parse(position)
-
-    def wait(self, wake: int) -> None:
-        self._watch.wait(wake, POLL_SECONDS)
-
-    def close(self) -> None:
-        self._watch.close()
-        self._connection.close()
-
-    def _read_rows(self) -> Batch | None:
-        rows: list[Event] = []
-        errors, size, position = {}, 0, ""
-        with closing(self._connection.execute(_READ, [self._id])) as cursor:
-            for id, topic, key, value, stored, is_binary, time, token in cursor:
-                try:
-                    headers = (
-                        [] if stored is None else _decode_headers(stored) if is_binary else self._from_json(stored)
-                    )
-                except ValueError as error:
-                    headers, errors[len(rows)] = [(b"headers", stored)], str(error)
-                headers, position = with_id(headers, f"{id}-{token.hex()}"), f"{id} {token.hex()}"
-                millis = None if time is None or time < 0 else time
-                rows.append(Event(topic.decode(errors="replace"), -1, id, key, value, headers, millis))
-                if (size := size + len(key or b"") + len(value or b"") + len(stored or b"")) >= MAX_BATCH_BYTES:
-                    break
-        return Batch(rows, position, errors) if rows else None
-
-    def _from_json(self, text: bytes) -> list[tuple[bytes, bytes | None]]:
-        members = "SELECT CAST(key AS TEXT), CAST(value AS TEXT) FROM json_each(?)"
-        return list(self._connection.execute(members, [text.decode()]))
-
-    def _check_position(self, *, may_be_deleted: bool) -> None:
-        [(token, last_id)] = self._connection.execute(_CHECK, {"id": self._id})
-        was_deleted = token is None and last_id >= self._id
-        if self._id == 0 or token == self._token or (was_deleted and may_be_deleted):
-            return
-        why = "the database is older: it was restored from a backup, or lost its last transactions"
-        if was_deleted:
-            why = "that row was deleted: the log was restored from a backup, or the table was emptied"
-        raise Error(
-            f"{self._path}: the log contains the events up to id {self._id}, but {why}. To send all events now in the "
-            f"outbox, including any that the log already contains, close the outbox and delete the group {self._name}",
-            "DURABLE_DATA_MISSING",
-        )
-
-    def _warn_of_deleted_rows(self) -> None:
-        [(first,)] = self._connection.execute("SELECT min(id) FROM eventlog_outbox")
-        [(_, last_id)] = self._connection.execute(_CHECK, {"id": 0})
-        if (deleted := last_id if first is None else first - 1) > 0:
+    def open_reader(self, link: Link, position: str, *, adopts: bool) -> SqliteReader:
+        path, owner = self._check_wal(link), self._log.native.lineage()
+        if is_in_memory(owner):
+            self._impatient(link)
+        start = self._open(link, Position.parse(position), adopts=adopts, is_first=False)
+        if start.id == 0 and not is_in_memory(owner) and (deleted := link.execute(_COUNT_DELETED)[0][0]) > 0:
             logger.warning(
                 "this log has no position for %s, but its first %d rows are deleted; their events are missing here if "
                 "the log is new or was restored from a backup",
                 self._name,
                 deleted,
             )
+        return SqliteReader(link, path, self._name, self._claim, owner, start)
 
-    def _identify_files(self) -> list[tuple[int, int]]:
-        return [(file.st_dev, file.st_ino) for file in map(os.stat, [self._path, self._path + "-wal"])]
+    def insert(self, rows: Sequence[Event]) -> Steps[None]:
+        position = self._position()
+        if not self._exists and position.id == 0:
+            yield statement(read_schema("sqlite_outbox"))
+        values: list[Mapping[str, object]] = [
+            {"topic": topic, "key": key, "value": value, "headers": encode_headers(headers) or None, "millis": millis}
+            for topic, _, _, key, value, headers, millis in rows
+        ]
+        yield Statement(_INSERT, values[0] if len(values) == 1 else values)
+        # This reads, so it comes second: after a read, SQLite does not wait for the write lock.
+        if position.id > 0 and (yield statement(_CAN_DELETE, id=position.id)):
+            owner, limit = self._log.native.lineage(), 1000 + len(rows)
+            yield statement(_DELETE, id=position.id, token=position.token, owner=owner, limit=limit)
+
+    def uncommitted(self, committed_id: int) -> Steps[list[Event]]:
+        if not (yield statement("SELECT 1 FROM sqlite_master WHERE name = 'eventlog_outbox'")):
+            return []
+        return list((yield from read_rows("id > :id", id=committed_id)).rows)
+
+    def committed_id(self) -> int:
+        if self._driver.is_shared:  # there is no second connection
+            return self._position().id
+        with closing(self._driver.connect()) as link:
+            return int(link.execute(_LAST_ID)[0][0]) if TABLE.exists(link) else 0
+
+    def find(self, topic: str, key: str) -> Steps[Event | None]:
+        condition = "id > :id AND topic = :topic AND key = :key"
+        found = yield from read_rows(condition, id=self._position().id, topic=topic, key=key.encode())
+        return next(iter(found.rows), None)
+
+    def last_id(self, link: Link, *, relays: bool) -> int | None:
+        position = self._position()
+        with link.transaction():
+            if not TABLE.exists(link) or (claim := claim_row(link).read()) is None:
+                return None
+            if claim.owner == self._log.native.lineage():
+                is_restored = position.mismatch(link, self._name, may_be_deleted=True) is not None
+                return None if is_restored else int(link.execute(_LAST_ID)[0][0])
+        if not relays and not is_in_memory(claim.owner):
+            raise Error(f"only the log {claim.owner} knows which rows of {TABLE} it has received", "WRONG_LOG")
+        return None
+
+    def has_backlog(self, link: Link, last_id: int) -> bool:
+        sql = "SELECT 1 FROM eventlog_outbox WHERE id > :id AND id <= :last LIMIT 1"
+        return bool(link.execute(sql, id=self._position().id, last=last_id))
+
+    def backlog(self, link: Link) -> tuple[int, int | None]:
+        sql = f"SELECT ({_LAST_ID}) - id + 1, {MILLIS} FROM eventlog_outbox WHERE id > :id ORDER BY id LIMIT 1"
+        [(rows, millis)] = link.execute(sql, id=self._position().id) or [(0, None)]
+        return rows, millis
+
+    def _open(self, link: Link, position: Position, *, adopts: bool, is_first: bool) -> Position:
+        """Returns where to resume. Writes only if the claim changes or the table is missing."""
+        row, owner, knows_position = claim_row(link), self._log.native.lineage(), position.id > 0
+        with link.transaction():
+            table = _inspect(link, knows_position)
+            action = self._claim.decide(row, owner, table, knows_position=knows_position, adopts=adopts)
+            error = position.mismatch(link, self._name, may_be_deleted=False) if table.exists else None
+        if error is not None and not adopts:
+            raise error
+        if action is Action.KEEP and table.exists:
+            self._exists = True
+            return position
+        if monotonic() < self._waits_for_commit_until and not self._driver.is_shared:
+            raise Error(f"the transaction that has claimed {TABLE} is still open", "LOCKED")
+        with link.transaction(writes=True):
+            previous, found = row.read(), _inspect(link, knows_position)
+            action = self._claim.take(row, owner, found, knows_position=knows_position, adopts=adopts)
+            link.execute(read_schema("sqlite_outbox"))
+            if action is Action.DISCARD and previous is not None:
+                # A log that was never closed has not noted its last row. Only another log in memory then discards rows.
+                discards_all = is_first and not previous.detail and is_in_memory(owner)
+                link.execute(_DISCARD, all=discards_all, last_row=previous.detail)
+        if link.is_open():
+            self._waits_for_commit_until = monotonic() + 0.5
+        else:
+            self._exists = True
+        return position if table.exists and error is None else Position()
+
+    def _impatient(self, link: Link) -> Link:
+        if not self._driver.is_shared:
+            link.execute(_WAIT_BRIEFLY)
+        return link
+
+    def _check_wal(self, link: Link) -> str:
+        """Returns the database's path, which is empty if it is in memory."""
+        if self._driver.is_shared:
+            return ""
+        with link.transaction():
+            path, mode = link.execute("PRAGMA database_list")[0][2], link.execute("PRAGMA journal_mode")[0][0]
+        if os.fsdecode(mode) != "wal":
+            raise ValueError(f"{path or 'the database'} must be a file in WAL mode: execute PRAGMA journal_mode=WAL")
+        return os.fsdecode(path)
+
+    def _position(self) -> Position:
+        return Position.parse(stored_position(self._log, self._name))
 
 
-def _check_wal(connection: Any) -> str:
-    """Returns the database's path."""
-    path = os.fsdecode(execute(connection, "PRAGMA database_list")[0][2])
-    if os.fsdecode(execute(connection, "PRAGMA journal_mode")[0][0]) != "wal":
-        raise ValueError(f"{path or 'the database'} must be a file in WAL mode: execute PRAGMA journal_mode=WAL")
-    return path
-
-
-def _parse(position: str) -> tuple[int, bytes]:
-    id, _, token = position.partition(" ")
-    try:
-        return int(id or 0), bytes.fromhex(token)
-    except ValueError:
-        raise Error("the stored position belongs to another kind of source: choose a new name") from None
-
-
-def _sync(path: str, flags: int) -> None:
-    fd = os.open(path, flags)
-    try:
-        os.fsync(fd)
-    finally:
-        os.close(fd)
-
-
-def _encode_headers(headers: StoredHeaders) -> bytes:
-    """Each header is its name, a byte that is 0 if its value is null, and its value. A text follows its length."""
-
-    def with_length(text: bytes | str | None) -> bytes:
-        data = text.encode() if isinstance(text, str) else text or b""
-        return len(data).to_bytes(4, "little") + data
-
-    return b"".join(with_length(name) + bytes([value is not None]) + with_length(value) for name, value in headers)
-
-
-def _decode_headers(data: bytes) -> list[tuple[bytes, bytes | None]]:
-    headers: list[tuple[bytes, bytes | None]] = []
-    at = 0
-    while at < len(data):
-        flag = at + 4 + int.from_bytes(data[at : at + 4], "little")
-        end = flag + 5 + int.from_bytes(data[flag + 1 : flag + 5], "little")
-        if end > len(data):
-            raise ValueError("cannot decode the headers of an outbox row: data is truncated")
-        headers.append((data[at + 4 : flag], data[flag + 5 : end] if data[flag] else None))
-        at = end
-    return headers
+def _inspect(link: Link, knows_position: bool) -> TableState:
+    if not TABLE.exists(link):
+        return TableState(exists=False)
+    has_delivered = link.execute(_COUNT_DELETED)[0][0] > 0
+    return TableState(exists=True, has_position=True, shows_other_log=has_delivered and not knows_position)

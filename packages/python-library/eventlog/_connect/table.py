@@ -1,16 +1,20 @@
 """The interface of an outbox table. The C++ library uses the same tables and positions."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import cache
 from pathlib import Path
-from typing import Any, NamedTuple, Protocol
+from typing import NamedTuple, Protocol
 
 from eventlog import _core
 from eventlog._connect.dead_letters import Event
+from eventlog._database.link import Link
+from eventlog._database.statements import Steps
 from eventlog._topics.log_state import LogState
 
+DEFAULT_TABLE = "eventlog_outbox"
 MAX_BATCH_ROWS = 1000
 MAX_BATCH_BYTES = 4 << 20
-POLL_SECONDS = 0.1
+IDLE_SECONDS = 1.0  # between the polls of a relay that commits wake
 POSITION_TOPIC = "eventlog.source"  # its committed offset has the position as metadata
 
 
@@ -21,31 +25,50 @@ class Batch(NamedTuple):
 
 
 class TableReader(Protocol):
-    """The relay's connection."""
+    """The relay's side of a table that it has claimed."""
 
-    def read(self) -> Batch | None:
-        """Returns the next rows, once they are durable in the database."""
+    @property
+    def is_at_start(self) -> bool:
+        """Whether it ignores the log's position, and reads all rows that are in the table."""
 
-    def note_stored(self, position: str) -> None: ...
+    def move(self, store: Callable[[Batch], None]) -> bool:
+        """Passes the next rows to `store`, once they are durable in the database. Returns False if there are none."""
+
     def wait(self, wake: int) -> None: ...
-    def close(self) -> None: ...
+
+    def close(self) -> None:
+        """For a log in memory, notes the last row in the claim. The next log discards the rows up to that one."""
 
 
 class Table(Protocol):
-    def create(self, connection: Any) -> None: ...
-    def open_reader(self, position: str) -> TableReader: ...
-    def insert(self, transaction: Any, row: Event) -> None: ...
+    def prepare(self, *, relays: bool) -> None:
+        """Does what should precede the first `insert`, such as creating the table."""
 
-    def last_id(self, connection: Any) -> int:
-        """Returns the highest ID of a committed row, or 0."""
+    @property
+    def must_prepare(self) -> bool:
+        """Whether to call `prepare` again before an `insert`."""
 
-    def backlog(self, connection: Any, last_id: int) -> tuple[int, int | None]:
-        """Returns the number of unrelayed rows up to this ID, and the timestamp of the first, in milliseconds."""
+    def open_reader(self, link: Link, position: str, *, adopts: bool) -> TableReader: ...
 
-    def has_backlog(self, connection: Any, last_id: int) -> bool: ...
+    def insert(self, rows: Sequence[Event]) -> Steps[None]:
+        """The rows have one topic and one timestamp."""
 
-    def find(self, connection: Any, topic: str, key: str) -> Event | None:
+    def uncommitted(self, committed_id: int) -> Steps[list[Event]]:
+        """Returns the rows of the open transaction."""
+
+    def committed_id(self) -> int:
+        """Returns the argument for `uncommitted`. It may connect to the database."""
+
+    def find(self, topic: str, key: str) -> Steps[Event | None]:
         """Returns a row that `insert` has added, unless it has been relayed."""
+
+    def last_id(self, link: Link, *, relays: bool) -> int | None:
+        """Returns the highest ID of a committed row, or 0. None: the table is not ready for this log's relay."""
+
+    def has_backlog(self, link: Link, last_id: int) -> bool: ...
+
+    def backlog(self, link: Link) -> tuple[int, int | None]:
+        """Returns the number of unrelayed rows, and the timestamp of the first, in milliseconds."""
 
 
 def stored_position(log: LogState, name: str) -> str:
@@ -57,8 +80,12 @@ def to_position(text: str) -> _core.Position:
 
 
 def with_id(headers: list[tuple[bytes, bytes | None]], id: str) -> list[tuple[bytes, bytes | None]]:
-    return headers if any(name == b"id" for name, _ in headers) else [*headers, (b"id", id.encode())]
+    for name, _ in headers:
+        if name == b"id":
+            return headers
+    return [*headers, (b"id", id.encode())]
 
 
+@cache
 def read_schema(name: str) -> str:
     return (Path(__file__).parents[1] / "sql" / f"{name}.sql").read_text(encoding="utf-8")

@@ -20,7 +20,7 @@ _TASK_DEFAULTS = {"tries": 20, "backoff": 1.0, "time_limit": None}
 _TASK_OPTIONS = (*_TASK_DEFAULTS, "cron", "every", "zone", "missed", "overlap")
 _HOOKS = ("around", "around_child")
 _OPTIONS = (
-    "directory", "in_memory", "keep", "imports", "tasks", "enqueue_on_commit", "database", "priorities",
+    "directory", "in_memory", "keep", "imports", "tasks", "enqueue_on_commit", "database", "relay", "priorities",
     "unknown_task_timeout", *_TASK_DEFAULTS, *_HOOKS,
 )  # fmt: skip
 
@@ -35,6 +35,7 @@ class Options(NamedTuple):
     tasks: dict[str, dict[str, Any]]  # the same, by the path of the task
     enqueue_on_commit: bool
     database: str | None  # the alias of the database with the outbox
+    relay: bool
     priorities: dict[str, range]  # by queue
     unknown_task_timeout: Duration | None
     hooks: dict[str, str]  # dotted paths, by the argument of Log.run
@@ -63,14 +64,14 @@ class Options(NamedTuple):
             tasks[path] = defaults | zone | {name: own[name] for name in own if name not in unset}
         imports = _names(options.get("imports", []), f"{where}['imports']")
         keep = math.inf if options.get("keep") is None else options["keep"]  # replaces a value that the log stores
-        on_commit, database = _transaction_options(options, where)
+        on_commit, database, relay = _transaction_options(options, where)
         priorities = _priorities(options.get("priorities", {}), f"{where}['priorities']", queues)
         hooks = {name: options[name] for name in _HOOKS if options.get(name) is not None}
         if not all(isinstance(path, str) for path in hooks.values()):
             raise ImproperlyConfigured(f"{where} must name each hook by its dotted path, not {hooks!r}")
         return cls(
-            queues, os.fspath(directory), in_memory, keep, imports, defaults, tasks, on_commit, database, priorities,
-            options.get("unknown_task_timeout"), hooks,
+            queues, os.fspath(directory), in_memory, keep, imports, defaults, tasks, on_commit, database, relay,
+            priorities, options.get("unknown_task_timeout"), hooks,
         )  # fmt: skip
 
     def check_environment(self, alias: str) -> None:
@@ -130,7 +131,7 @@ def _is_under_test() -> bool:
     return hasattr(getattr(sys.modules.get("django.test.utils"), "_TestState", None), "saved_data")
 
 
-def _transaction_options(options: Mapping[str, Any], where: str) -> tuple[bool, str | None]:
+def _transaction_options(options: Mapping[str, Any], where: str) -> tuple[bool, str | None, bool]:
     on_commit, database = options.get("enqueue_on_commit", False), options.get("database")
     if not isinstance(on_commit, bool):
         raise ImproperlyConfigured(f"{where}['enqueue_on_commit'] must be True or False, not {on_commit!r}")
@@ -138,7 +139,9 @@ def _transaction_options(options: Mapping[str, Any], where: str) -> tuple[bool, 
         raise ImproperlyConfigured(f"{where}['database'] must be a key of DATABASES, not {database!r}")
     if on_commit and database is not None:
         raise ImproperlyConfigured(f"{where} needs only one of 'enqueue_on_commit' and 'database'")
-    return on_commit, database
+    if not isinstance(relay := options.get("relay", True), bool) or (not relay and database is None):
+        raise ImproperlyConfigured(f"{where}['relay'] must be True, or False together with 'database', not {relay!r}")
+    return on_commit, database, relay
 
 
 def _priorities(value: object, where: str, queues: tuple[str, ...]) -> dict[str, range]:

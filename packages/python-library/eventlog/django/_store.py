@@ -87,7 +87,7 @@ class Store:
             return None
         with _lock():
             if self._outbox is None:
-                self._outbox = self.log.outbox(connections[self.options.database])
+                self._outbox = self.log.outbox(connections[self.options.database], relay=self.options.relay)
             return self._outbox
 
     def prepare_to_read(self) -> None:
