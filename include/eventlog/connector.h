@@ -41,6 +41,9 @@ struct TaskContext {
   bool is_adopting = false;
   // For a sink: the offsets up to which the log knows that the target has stored the records.
   std::vector<TopicPartitionOffset> offsets = {};
+  // Returns the TopicDescription::topic_id of a topic of the log, or "" if there is no such topic.
+  // Valid for the lifetime of the task, except in its destructor.
+  std::function<std::string(const std::string& topic)> topic_id = {};
 };
 
 // Base class of sources and sinks, like Kafka Connect's Task. All methods except Wakeup are called
@@ -100,6 +103,12 @@ struct PutFailure {
   // Nothing has failed: the task has ended a slow call after `stored` records, at least one. The
   // connector commits them, checks that it has not been replaced, and continues at once.
   bool is_partial_success = false;
+  // For a target that stores offsets: nothing was stored, the task is still usable, and one record
+  // may be the cause. The connector isolates it, and retries it without holding back other
+  // partitions.
+  bool is_isolable = false;
+  // With `is_isolable`: the index of that record, if the task knows it.
+  std::optional<std::size_t> failed = {};
 };
 
 // Reads from another system, like Kafka Connect's SourceTask.

@@ -69,7 +69,8 @@ absl::Duration Supervisor::RunStep() {
   if (status.ok()) status = work_->Step(request, &result);
   if (status.ok() || result.has_progressed) backoff_.Reset();
   const RunStatus now = StatusAfter(status, is_replaced, result);
-  CountTries(std::move(result.failing));
+  if (!status.ok()) CountTries(&result.failing);
+  failing_ = std::move(result.failing);
   // Whoever sees the new state also finds it in the log, and finds a released name free.
   StoreHealth(now);
   if (!status.ok() && result.releases_name) work_->Leave().IgnoreError();
@@ -136,15 +137,14 @@ RunStatus Supervisor::Describe() {
   return Current();
 }
 
-void Supervisor::CountTries(std::vector<FailingRecord> failing) {
-  for (FailingRecord& record : failing) {
+void Supervisor::CountTries(std::vector<FailingRecord>* failing) const {
+  for (FailingRecord& record : *failing) {
     const auto before = std::find_if(failing_.begin(), failing_.end(), [&](const auto& other) {
       return other.offset == record.offset && other.partition == record.partition &&
              other.topic == record.topic;
     });
-    record.tries = before == failing_.end() ? 1 : before->tries + 1;
+    if (before != failing_.end()) record.tries = std::max(record.tries, before->tries + 1);
   }
-  failing_ = std::move(failing);
 }
 
 // Ignores errors, because the next step stores the report again.

@@ -44,7 +44,7 @@ struct StepResult {
   bool has_progressed = false;              // resets the backoff
   bool has_caught_up = false;               // see StepRequest::begins_catch_up
   absl::Duration pause = {};                // the minimum time until the next step
-  std::vector<FailingRecord> failing = {};  // the supervisor counts their tries
+  std::vector<FailingRecord> failing = {};  // each failed step counts as a try
   // --- after a successful step
   absl::Status trouble = {};  // some records fail, but the others continue without a backoff
   // --- after an error
@@ -128,7 +128,8 @@ class Supervisor {
   RunStatus StatusAfter(const absl::Status& step, bool is_replaced, const StepResult& result)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_) EVENTLOG_LOCKS(mutex_);
   void Enter(State state, const absl::Status& error) EVENTLOG_LOCKS(mutex_);
-  void CountTries(std::vector<FailingRecord> failing) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  void CountTries(std::vector<FailingRecord>* failing) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
   void StoreHealth(const RunStatus& status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
   // Serves one CatchUp request on the calling thread.
   absl::Status RunStepsFor(int64_t request, absl::Duration end) EVENTLOG_LOCKS(step_mutex_)

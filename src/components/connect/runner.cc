@@ -117,6 +117,9 @@ absl::Status ConnectorRunner::Open() {
       !position.empty() ||
       std::any_of(context.offsets.begin(), context.offsets.end(),
                   [this](const auto& offset) { return IsPastLogStart(*log_, offset); });
+  context.topic_id = [this](const std::string& topic) {
+    return log_->DescribeTopic(topic).value_or(TopicDescription()).topic_id;
+  };
   task_->Initialize(context);
   EVENTLOG_RETURN_IF_ERROR(transfer_->Open(&member_));
   return context.is_adopting ? EndAdoption(*log_, name_) : absl::OkStatus();

@@ -31,7 +31,8 @@ struct MoveResult {
   std::string warning = {};             // see SourceRecords::warning and SinkTask::TakeWarning
   std::optional<Backlog> backlog = {};  // unset: unknown or unchanged
   absl::Duration retry_after = absl::ZeroDuration();  // see PutFailure
-  // The records that caused the error of Move or Trouble, if known. The runner counts their tries.
+  // The records that caused the error of Move or Trouble, if known. Each failed Move counts as a
+  // try.
   std::vector<FailingRecord> failing = {};
 };
 
