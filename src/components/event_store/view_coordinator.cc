@@ -101,9 +101,7 @@ class ViewCoordinator::Planner {
     const bool was_deleted = !view.has_checkpoint && !view.claim.owner.empty();
     EVENTLOG_RETURN_IF_ERROR(
         ChooseGuarded(checkpoint, is_requested || was_deleted || is_adopting_));
-    const bool is_memory = store_->log().options().memory;
-    claim_ = {std::string(is_memory ? kMemoryLineagePrefix : "") + identity_.id,
-              fmt::format("{}{} {}", kClaimFormat, store_->id(), own_.ToText())};
+    claim_ = OwnClaim();
     return ViewPlan{checkpoint, claim_, !resumed.has_value() && own_.can_reset};
   }
 
@@ -173,15 +171,33 @@ class ViewCoordinator::Planner {
       }
       return WrongStore(built, checkpoint);
     }
-    if (built.release.version > own_.version) return Superseded(built.release.version);
     if (built.release.version < own_.version) return std::nullopt;
+    if (built.release.version > own_.version) {
+      return UnlessRestored(Superseded(built.release.version), checkpoint);
+    }
     if (is_adopting_) return checkpoint;
     EVENTLOG_ASSIGN_OR_RETURN(const auto differs, Difference(built.release.query, checkpoint));
     if (!differs.has_value()) return checkpoint;
-    return Mismatch(fmt::format(
-        "its query has changed, and the view was built from other events, first at position {} "
-        "({}). Increase its version, or rebuild the view",
-        differs->position, Quoted(differs->type)));
+    return UnlessRestored(
+        Mismatch(fmt::format(
+            "its query has changed, and the view was built from other events, first at position {} "
+            "({}). Increase its version, or rebuild the view",
+            differs->position, Quoted(differs->type))),
+        checkpoint);
+  }
+
+  // If the log knows that this release has built the view, the database is from an older backup.
+  Resumption UnlessRestored(absl::Status refusal, int64_t checkpoint) const {
+    const bool is_restored = releases_.claim == OwnClaim();
+    if (!is_restored || !own_.can_reset) return refusal;
+    EVENTLOG_ASSIGN_OR_RETURN(const StoreView events, store_->View());
+    EVENTLOG_RETURN_IF_ERROR(events.CheckPosition("the checkpoint", checkpoint));
+    return std::nullopt;
+  }
+
+  ViewClaim OwnClaim() const {
+    return {std::string(store_->log().options().memory ? kMemoryLineagePrefix : "") + identity_.id,
+            fmt::format("{}{} {}", kClaimFormat, store_->id(), own_.ToText())};
   }
 
   // A checkpoint that was deleted on purpose leaves its claim behind.
@@ -232,12 +248,17 @@ class ViewCoordinator::Planner {
     obsolete_.clear();
     for (const Release& other : releases_.started) {
       if (other.ToText() == own_.ToText()) continue;
-      if (other.version < own_.version || (forgets && &other != &releases_.started.back())) {
+      const bool is_last = &other == &releases_.started.back();
+      if (other.version < own_.version || (forgets && !is_last)) {
         obsolete_.push_back(other.NoteKey());
         continue;
       }
       EVENTLOG_ASSIGN_OR_RETURN(const auto differs, Difference(other.query, checkpoint));
-      if (!differs.has_value()) guarded_.push_back(other.query);
+      if (!differs.has_value()) {
+        guarded_.push_back(other.query);
+      } else if (!is_last) {
+        obsolete_.push_back(other.NoteKey());
+      }
     }
     return absl::OkStatus();
   }

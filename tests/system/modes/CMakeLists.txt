@@ -10,7 +10,7 @@ endforeach()
 
 add_library(eventlog_modes STATIC
   campaign.cc coverage.cc member.cc member_log.cc members.cc plan.cc series.cc table.cc workload.cc
-  full_disk.cc
+  changes.cc full_disk.cc service.cc
   workloads/backups.cc workloads/connectors.cc workloads/event_store.cc workloads/groups.cc
   workloads/kafka_clients.cc workloads/kafka_requests.cc workloads/records.cc workloads/removal.cc
   workloads/stopped_readers.cc workloads/streams.cc)
@@ -29,3 +29,5 @@ if(EVENTLOG_SANITIZE)  # one instrumented campaign saturates two cores
 endif()
 eventlog_test(modes modes_test.cc)
 target_link_libraries(modes_tests PRIVATE eventlog_modes)
+add_test(NAME "modes: 100 changes of a service" CONFIGURATIONS torture
+  COMMAND modes_tests [changes] --rng-seed time)

@@ -7,6 +7,7 @@
 #include "support/sanitizer.h"
 #include "support/temp_dir.h"
 #include "system/modes/campaign.h"
+#include "system/modes/changes.h"
 
 namespace eventlog::test::modes {
 namespace {
@@ -37,6 +38,12 @@ std::string Run(Deployment deployment, Rows rows, uint64_t seed) {
     if (!violation.empty()) return violation;
   }
   return "";
+}
+
+std::string ChangeService(uint64_t seed, int changes) {
+  if (const auto memory = MemoryDirectory()) setenv("TMPDIR", memory->c_str(), /*overwrite=*/0);
+  const TempDir directory;
+  return RunChanges(directory / "run", seed, changes);
 }
 
 TEST_CASE("the sample has every feature") {
@@ -84,6 +91,14 @@ TEST_CASE("the components work in a shared log") {
 
 TEST_CASE("the components work in replicas") {
   CHECK(Run(Deployment::kReplicated, kComponents, 8) == "");
+}
+
+TEST_CASE("views and an outbox survive each routine change of their service") {
+  CHECK(ChangeService(15, kKindsOfChanges) == "");
+}
+
+TEST_CASE("views and an outbox survive 100 changes", "[.][changes]") {
+  CHECK(ChangeService(Catch::rngSeed(), 100) == "");
 }
 
 TEST_CASE("Kafka clients work with a memory log") {

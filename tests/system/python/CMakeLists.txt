@@ -57,7 +57,7 @@ endforeach()
 
 # Independent of the Python version, and of how the module was built.
 if(EVENTLOG_PYTHON AND NOT EVENTLOG_SANITIZE)
-  foreach(file contract_view.py source_package.py event_store_faults.py outbox_faults.py with_cli.py)
+  foreach(file contract_view.py type_checkers.py source_package.py event_store_faults.py outbox_faults.py with_cli.py)
     add_test(NAME "python: ${file}" COMMAND ${first} -m pytest -q ${file}
       WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties("python: ${file}" PROPERTIES

@@ -14,6 +14,7 @@ from eventlog._base.errors import Error
 from eventlog._base.time import from_millis
 from eventlog._events import json_codec
 from eventlog._events.comparison import event_difference
+from eventlog._events.selection import Decorator, Tagged, Tags
 
 _T = TypeVar("_T")
 _T_co = TypeVar("_T_co", covariant=True)
@@ -54,10 +55,10 @@ def event(
     *,
     name: str | None = None,
     version: int = 1,
-    tags: Callable[[Any], Iterable[str]] | None = None,
+    tags: Callable[[Tagged], Iterable[str]] | None = None,
     upcast: Mapping[int, Upcaster | None] | None = None,
     renamed_from: Iterable[str] = (),
-) -> Callable[[type[_T]], type[_T]]: ...
+) -> Decorator[Tagged]: ...
 def event(
     kind: type | None = None,
     /,
@@ -151,7 +152,7 @@ class Filter:
     A class also matches its subclasses that are declared as events by now.
     """
 
-    def __init__(self, *types: type | str, stream: str = ANY_STREAM, tags: Iterable[str] = ()) -> None:
+    def __init__(self, *types: type | str, stream: str = ANY_STREAM, tags: Tags = ()) -> None:
         if stream is None:
             raise TypeError("stream must be a name, not None: omit it to match every stream")
         self.types = list(dict.fromkeys(name for each in types for name in _type_names(each)))
@@ -233,7 +234,7 @@ def to_names(names: Iterable[str], argument: str) -> list[str]:
     return list(names)
 
 
-def to_query(selectors: Sequence[Selector], stream: str = ANY_STREAM, tags: Iterable[str] = ()) -> Query:
+def to_query(selectors: Sequence[Selector], stream: str = ANY_STREAM, tags: Tags = ()) -> Query:
     filters = [each for each in selectors if isinstance(each, Filter)]
     rest = Filter(*(each for each in selectors if not isinstance(each, Filter)), stream=stream, tags=tags)
     if filters and (rest.stream or rest.tags):

@@ -1,7 +1,7 @@
 """The annotations through which type checkers infer the events of a query from its classes."""
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Never, Protocol, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, Never, Protocol, TypeAlias, TypeVar, overload
 
 
 class _Collection(Protocol):
@@ -24,5 +24,19 @@ if TYPE_CHECKING:
     F = _Optional("F", default=Never)
     G = _Optional("G", default=Never)
     H = _Optional("H", default=Never)
+    Tagged = _Optional("Tagged", bound=Any, default=Any, contravariant=True)  # the parameter of a `tags` function
 else:
+    Tagged = TypeVar("Tagged", contravariant=True)
     B, C, D, E, F, G, H = map(TypeVar, "BCDEFGH")
+
+_Unknown = TypeVar("_Unknown")
+
+
+class Decorator(Protocol[Tagged]):
+    """Accepts the classes whose instances the `tags` function accepts."""
+
+    @overload
+    def __call__(self: "Decorator[object]", kind: type[A], /) -> type[A]: ...
+    # No annotation can say "the same subclass of Tagged". For an unknown result, pyright keeps the decorated class.
+    @overload
+    def __call__(self, kind: type[Tagged], /) -> type[_Unknown]: ...

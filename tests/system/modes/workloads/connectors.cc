@@ -15,6 +15,7 @@
 #include "eventlog/sqlite_outbox.h"
 #include "eventlog/webhook_sink.h"
 #include "fmt/format.h"
+#include "system/modes/shared_database.h"
 #include "system/modes/workload.h"
 
 namespace eventlog::test::modes {
@@ -188,41 +189,6 @@ class Webhooks final : public Workload {
   std::atomic<bool> has_gap_ = false;
   MockServer receiver_{[this](const MockServer::Request& request) { return Receive(request); }};
   std::optional<Connector> connector_;
-};
-
-// A connection to a database that several processes use.
-class SharedDatabase {
- public:
-  explicit SharedDatabase(std::string path) : path_(std::move(path)) {
-    sqlite3_open(path_.c_str(), &connection_);
-  }
-  ~SharedDatabase() { sqlite3_close(connection_); }
-  SharedDatabase(const SharedDatabase&) = delete;
-  SharedDatabase& operator=(const SharedDatabase&) = delete;
-
-  const std::string& path() const { return path_; }
-  sqlite3* connection() const { return connection_; }
-
-  absl::Status Configure() {
-    return Execute("PRAGMA synchronous = NORMAL; PRAGMA journal_mode = WAL");
-  }
-  // Adds the first column of each row to `values`. Fails while another process writes.
-  absl::Status Execute(const std::string& sql, std::vector<std::string>* values = nullptr) {
-    const auto add = [](void* to, int /*columns*/, char** row, char** /*names*/) {
-      if (to != nullptr) static_cast<std::vector<std::string>*>(to)->emplace_back(row[0]);
-      return 0;
-    };
-    if (sqlite3_exec(connection_, sql.c_str(), add, values, nullptr) == SQLITE_OK) {
-      return absl::OkStatus();
-    }
-    const absl::Status error = absl::UnavailableError(sqlite3_errmsg(connection_));
-    sqlite3_exec(connection_, "ROLLBACK", nullptr, nullptr, nullptr);
-    return error;
-  }
-
- private:
-  const std::string path_;
-  sqlite3* connection_ = nullptr;
 };
 
 // The writers share one database, and a read-only log has its own. A restore begins with new ones.
