@@ -15,9 +15,9 @@ struct PostgresSinkOptions {
   // contain a password: use libpq's `passfile`. Do not connect through a pooler that shares a
   // session among several clients.
   std::string connection = {};
-  // The name under which the offsets are stored in the table `public.eventlog_offsets`, which is
-  // created if it does not exist. It must be unique among the connectors that write to the
-  // database, and must not change. Never empty.
+  // The name under which the offsets are stored in the table `eventlog_offsets`, which is
+  // found through the search_path, or created. It must be unique among the connectors that use the
+  // table, and must not change. Never empty.
   std::string name = {};
   // The SQL to run for each batch of records: any statements, separated by semicolons, except those
   // that end a transaction. Never empty. They can read these relations:
@@ -38,7 +38,8 @@ struct PostgresSinkOptions {
 // Returns a sink for Connector::Start that executes the statement and updates the offsets in one
 // transaction, so each record takes effect exactly once, even across crashes. If the database is
 // restored from a backup, the connector resumes at the restored offsets, provided that the log
-// still has the records.
+// still has the records. A failing record holds back only its partition. The offsets belong to one
+// log (see lineage.h).
 //
 // On every connect, it tests the statement without records and rolls that back.
 std::unique_ptr<SinkTask> PostgresSink(PostgresSinkOptions options);

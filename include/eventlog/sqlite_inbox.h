@@ -32,7 +32,8 @@ struct SqliteInboxOptions {
 // Returns a sink for Connector::Start that applies a batch of records and updates the offsets in
 // one transaction, so each record takes effect exactly once, even across crashes. If the database
 // is restored from a backup, the connector resumes at the restored offsets, provided that the log
-// still has the records. PostgresSink is the equivalent for PostgreSQL.
+// still has the records. A failing record holds back only its partition. The offsets belong to one
+// log (see lineage.h). PostgresSink is the equivalent for PostgreSQL.
 [[nodiscard]] std::unique_ptr<SinkTask> SqliteInbox(SqliteInboxOptions options);
 
 }  // namespace eventlog::inline v1

@@ -28,7 +28,8 @@ SinkTransfer::SinkTransfer(Log& log, std::unique_ptr<SinkTask> task, ConnectorOp
     : log_(log),
       task_(std::move(task)),
       options_(std::move(options)),
-      redrive_topic_(RedriveTopicOf(options_.dead_letter_topic)) {}
+      redrive_topic_(RedriveTopicOf(options_.dead_letter_topic)),
+      paused_(log.options().clock, options_.retry_backoff) {}
 
 absl::StatusOr<Consumer> SinkTransfer::NewReader() {
   ConsumerOptions reading = {
@@ -63,6 +64,7 @@ absl::Status SinkTransfer::Open(const Consumer* member) {
   }
   put_.clear();
   committed_.clear();
+  paused_.Clear();
   for (const TopicPartition& partition : reader_.Assignment()) {
     // caches the topic ID, which Lag needs
     EVENTLOG_RETURN_IF_ERROR(TopicId(partition.topic).status());
@@ -156,11 +158,18 @@ void SinkTransfer::Wakeup() {
 absl::Status SinkTransfer::Move(absl::Duration timeout, MoveResult* moved) {
   absl::Status status = PollAndPut(timeout, moved);
   moved->warning = task_->TakeWarning();
+  if (status.ok()) moved->failing = paused_.records();
   return status;
 }
 
+absl::Status SinkTransfer::Trouble() const {
+  const absl::Status paused = paused_.error();
+  return paused.ok() ? task_->Trouble() : paused;
+}
+
 absl::Status SinkTransfer::PollAndPut(absl::Duration timeout, MoveResult* moved) {
-  const absl::Status polled = reader_.Poll(timeout, &polled_);
+  EVENTLOG_ASSIGN_OR_RETURN(const absl::Duration next_retry, paused_.ResumeDue(&reader_));
+  const absl::Status polled = reader_.Poll(std::min(timeout, next_retry), &polled_);
   if (ReasonOf(polled) != ErrorReason::kWokenUp) EVENTLOG_RETURN_IF_ERROR(polled);
   // During the poll, this replica may have lost leadership, or this connector its name. Another
   // connector then writes to the target.
@@ -198,14 +207,15 @@ void SinkTransfer::Transform() {
 
 // Passes the records [begin, end) to the sink task. If the target rejects them without naming one,
 // bisects the range to isolate the rejected record.
-absl::Status SinkTransfer::Put(std::size_t begin, std::size_t end, MoveResult* moved) {
+absl::StatusOr<bool> SinkTransfer::Put(std::size_t begin, std::size_t end, MoveResult* moved) {
   do {
     EVENTLOG_ASSIGN_OR_RETURN(const auto next, NextOffsets(begin, end));
     const std::size_t count = end - begin;
     const absl::Status put = task_->Put(absl::MakeConstSpan(kept_).subspan(begin, count), next);
     if (put.ok()) {
       moved->records += static_cast<int64_t>(count);
-      return NoteStored(begin, end, next);
+      EVENTLOG_RETURN_IF_ERROR(NoteStored(begin, end, next));
+      return true;
     }
     const PutFailure failure = task_->DescribeFailure();
     if (failure.stored > 0 && failure.stored < count) {
@@ -218,24 +228,63 @@ absl::Status SinkTransfer::Put(std::size_t begin, std::size_t end, MoveResult* m
         continue;
       }
     }
-    if (!absl::IsInvalidArgument(put) || count == 0) {
+    if (count == 0 || (!absl::IsInvalidArgument(put) && !failure.is_isolable)) {
       moved->retry_after = failure.retry_after;
       return put;
     }
-    if (count > 1 && !failure.stored.has_value()) {
-      const std::size_t middle = begin + count / 2;
-      EVENTLOG_RETURN_IF_ERROR(Put(begin, middle, moved));
-      return Put(middle, end, moved);
+    bool continues = true;
+    if (count > 1 && !failure.stored.has_value() && failure.failed != 0) {
+      const std::size_t middle = begin + std::min(failure.failed.value_or(count / 2), count - 1);
+      EVENTLOG_ASSIGN_OR_RETURN(continues, Put(std::exchange(begin, middle), middle, moved));
+    } else {
+      EVENTLOG_ASSIGN_OR_RETURN(continues, HandleFailure(begin++, put, failure.is_isolable, moved));
     }
-    EVENTLOG_RETURN_IF_ERROR(SkipRejected(begin++, put, moved));
+    if (!continues) return false;
   } while (begin < end);
+  return true;
+}
+
+absl::StatusOr<bool> SinkTransfer::HandleFailure(std::size_t record, absl::Status why,
+                                                 bool is_isolable, MoveResult* moved) {
+  const RecordView& failed = polled_[polled_indexes_[record]];
+  if (absl::IsInvalidArgument(why)) {
+    why = SkipRejected(record, why, moved);
+    if (why.ok()) return true;
+    is_isolable = is_isolable && absl::IsInvalidArgument(why);  // it was not dead-lettered
+  } else {
+    why = Annotate(why, fmt::format("cannot store {}-{} offset {}", failed.topic(),
+                                    failed.partition(), failed.offset()));
+  }
+  if (!is_isolable) {
+    moved->failing = {{std::string(failed.topic()), failed.partition(), failed.offset()}};
+    return why;
+  }
+  EVENTLOG_RETURN_IF_ERROR(paused_.Pause(&reader_, failed, std::move(why)));
+  EVENTLOG_RETURN_IF_ERROR(RewindTo(record));
+  return false;
+}
+
+// Makes the next polls return the rest of the batch again.
+absl::Status SinkTransfer::RewindTo(std::size_t record) {
+  OffsetMap firsts;
+  for (std::size_t i = record == 0 ? 0 : polled_indexes_[record]; i < polled_.size(); ++i) {
+    const TopicPartitionOffset at = {std::string(polled_[i].topic()), polled_[i].partition(),
+                                     polled_[i].offset()};
+    firsts.try_emplace({at.topic, at.partition}, at);
+  }
+  for (const auto& [partition, first] : firsts) {
+    EVENTLOG_RETURN_IF_ERROR(reader_.Seek(partition, OffsetSpec::At(first.offset)));
+  }
   return absl::OkStatus();
 }
 
 absl::Status SinkTransfer::NoteStored(std::size_t begin, std::size_t end,
                                       absl::Span<const TopicPartitionOffset> next) {
   ResetRejectionCounts(begin, end);
-  for (const TopicPartitionOffset& offset : next) put_[{offset.topic, offset.partition}] = offset;
+  for (const TopicPartitionOffset& offset : next) {
+    put_[{offset.topic, offset.partition}] = offset;
+    paused_.NoteStored(offset);
+  }
   has_put_ = true;
   return CommitDurable();
 }
@@ -362,6 +411,7 @@ void SinkTransfer::AddMetadata(const TopicIds& ids, WriteBatch* batch) {
 void SinkTransfer::BeginCatchUp() {
   catching_up_ = true;
   ends_.reset();
+  paused_.MakeDue();
 }
 
 absl::StatusOr<bool> SinkTransfer::HasCaughtUp() {

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/mutex.h"
+#include "connect/paused_partitions.h"
 #include "connect/shared_log.h"
 #include "connect/sink_position.h"
 #include "connect/transfer.h"
@@ -33,7 +34,7 @@ class SinkTransfer : public Transfer {
   absl::StatusOr<Consumer> NewReader();
   absl::Status Open(const Consumer* member) override EVENTLOG_LOCKS(mutex_);
   absl::Status Move(absl::Duration timeout, MoveResult* moved) override EVENTLOG_LOCKS(mutex_);
-  absl::Status Trouble() const override { return task_->Trouble(); }
+  absl::Status Trouble() const override;
   void Stop() override;
   void BeginCatchUp() override;
   void WakeReader() override;
@@ -57,8 +58,13 @@ class SinkTransfer : public Transfer {
   // Returns the record of polled_ as the sink's topic had it, even if Redrive has delivered it.
   Record Original(std::size_t index) const;
   void Transform();
-  // The parameters `begin`, `end` and `record` of the next five methods are indexes into kept_.
-  absl::Status Put(std::size_t begin, std::size_t end, MoveResult* moved) EVENTLOG_LOCKS(mutex_);
+  // The parameters `begin`, `end` and `record` of the next methods are indexes into kept_. Put and
+  // HandleFailure return false if they have paused a partition, which ends the batch.
+  absl::StatusOr<bool> Put(std::size_t begin, std::size_t end, MoveResult* moved)
+      EVENTLOG_LOCKS(mutex_);
+  absl::StatusOr<bool> HandleFailure(std::size_t record, absl::Status why, bool is_isolable,
+                                     MoveResult* moved) EVENTLOG_LOCKS(mutex_);
+  absl::Status RewindTo(std::size_t record);
   absl::Status NoteStored(std::size_t begin, std::size_t end,
                           absl::Span<const TopicPartitionOffset> next) EVENTLOG_LOCKS(mutex_);
   absl::Status SkipRejected(std::size_t record, const absl::Status& why, MoveResult* moved)
@@ -88,6 +94,7 @@ class SinkTransfer : public Transfer {
   OffsetMap committed_;                  // offsets after the records that are durable in the target
   bool has_put_ = false;                 // Put was called since the last empty poll
   std::map<std::string, int> rejected_;  // consecutive rejected records, by topic
+  PausedPartitions paused_;
   bool catching_up_ = false;
   std::optional<std::vector<TopicPartitionOffset>> ends_;  // end offsets when the catch-up began
 

@@ -16,6 +16,12 @@ if(TARGET eventlog_sqlite)
     eventlog::event_store eventlog::sqlite ${EVENTLOG_SQLITE3} eventlog_compile)
   list(APPEND environment EVENTLOG_VIEW_PEER=$<TARGET_FILE:view_peer>)
 endif()
+if(TARGET eventlog_sqlite AND TARGET eventlog_postgres)
+  add_executable(inbox_peer inbox_peer.cc)
+  target_link_libraries(inbox_peer PRIVATE
+    eventlog::sqlite eventlog::postgres ${EVENTLOG_SQLITE3} eventlog_compile)
+  list(APPEND environment EVENTLOG_INBOX_PEER=$<TARGET_FILE:inbox_peer>)
+endif()
 if(EVENTLOG_SANITIZE STREQUAL "address")
   # Python is not instrumented, and never frees some of its memory.
   execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libasan.so
@@ -40,7 +46,7 @@ foreach(python IN LISTS EVENTLOG_PYTHON)
   foreach(file IN LISTS files)
     # The slowest files run with the further Pythons only in `./dev test -C torture`.
     set(configurations "")
-    if(file MATCHES "^test_(django|eventsourcing|examples|kills|pages)" AND
+    if(file MATCHES "^test_(applications|django|eventsourcing|examples|kills|pages)" AND
        NOT python STREQUAL first)
       set(configurations CONFIGURATIONS torture)
     endif()
@@ -57,7 +63,8 @@ endforeach()
 
 # Independent of the Python version, and of how the module was built.
 if(EVENTLOG_PYTHON AND NOT EVENTLOG_SANITIZE)
-  foreach(file contract_view.py type_checkers.py source_package.py event_store_faults.py outbox_faults.py with_cli.py)
+  file(GLOB contracts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} contract_*.py)
+  foreach(file ${contracts} source_package.py event_store_faults.py outbox_faults.py with_cli.py)
     add_test(NAME "python: ${file}" COMMAND ${first} -m pytest -q ${file}
       WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties("python: ${file}" PROPERTIES

@@ -18,7 +18,7 @@ import eventlog
 import eventlog.testing
 from databases import new_sqlite
 from eventlog import Log
-from processes import Processes, dead_reasons, eventually, raises
+from processes import LONG, Processes, dead_reasons, eventually, raises
 
 NOW = datetime(2030, 1, 1, tzinfo=UTC)
 
@@ -286,6 +286,33 @@ def test_a_trace_continues_through_the_outbox_and_jobs(frozen: Log, tmp_path: Pa
     assert [parent.trace_id for parent in parents] == [request.get_span_context().trace_id] * 3
     assert len({request.get_span_context().span_id, *(parent.span_id for parent in parents)}) == 4
     assert [span.status.status_code for span in spans] == [trace.StatusCode.ERROR]
+
+
+@pytest.mark.parametrize("handler", ["apply", "apply_page"])
+def test_a_trace_continues_through_an_inbox(frozen: Log, tmp_path: Path, handler: str) -> None:
+    sdk = pytest.importorskip("opentelemetry.sdk.trace")
+    from opentelemetry import trace
+
+    from eventlog.opentelemetry import instrument, uninstrument
+
+    trace.set_tracer_provider(sdk.TracerProvider())
+    spans: list[Any] = []
+
+    def reject(*_: object) -> None:
+        spans.append(trace.get_current_span())
+        raise eventlog.Reject
+
+    instrument()
+    try:
+        with trace.get_tracer("test").start_as_current_span("request") as request:
+            frozen.topic("orders").append("lamp")
+        options: dict[str, Any] = {"database": new_sqlite(tmp_path / "shop.db"), handler: reject}
+        frozen.inbox("billing", "orders", **options).catch_up(LONG)
+    finally:
+        uninstrument()
+    [span] = spans
+    assert (span.parent or span.links[0].context).span_id == request.get_span_context().span_id
+    assert (span.attributes["messaging.operation.name"], span.attributes["error.type"]) == ("process", "eventlog.Reject")
 
 
 def test_an_application_can_be_imported_in_memory_and_its_tasks_fail_a_test(tmp_path: Path) -> None:

@@ -1,10 +1,6 @@
 // A sink that stores records and their offsets in one PostgreSQL transaction.
-//
-// PostgreSQL may complete the COMMIT of a killed sink after a new instance of the sink has started.
-// To be safe against that, Open locks the offset rows when it reads them, and Put updates them only
-// if they still hold the values that this sink last read or wrote.
 #include <cstdint>
-#include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -12,6 +8,8 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "base/validation_errors.h"
+#include "connect/offsets_table.h"
+#include "connect/postgres/schema.h"
 #include "connect/postgres/session.h"
 #include "eventlog/postgres_sink.h"
 #include "eventlog/status_macros.h"
@@ -19,17 +17,6 @@
 namespace eventlog::inline v1 {
 namespace postgres {
 namespace {
-
-constexpr char kOffsetsTable[] = R"(
-CREATE TABLE public.eventlog_offsets (
-  connector text,
-  topic text,
-  partition int,
-  next_offset bigint NOT NULL,
-  leader_epoch int NOT NULL,
-  metadata text NOT NULL,
-  PRIMARY KEY (connector, topic, partition)
-))";
 
 // The temporary table and views that the user's SQL statement reads. The views convert bytes to
 // text or JSON only for the columns that the statement uses.
@@ -50,28 +37,6 @@ CREATE TEMP VIEW records AS
 CREATE TEMP VIEW latest AS
   SELECT topic, partition, "offset", timestamp, key, value, raw, headers FROM eventlog_records
   WHERE is_latest)";
-
-constexpr char kReadOffsets[] = R"(
-SELECT topic, partition::text, next_offset::text, leader_epoch::text, metadata
-FROM public.eventlog_offsets WHERE connector = $1 FOR UPDATE)";
-
-// Updates the stored offsets with compare-and-set. $7 holds the expected current offsets, or NULL
-// for a partition that should have no stored offset yet.
-constexpr char kMoveOffsets[] = R"(
-WITH next AS (
-  SELECT * FROM unnest($2::text[], $3::int[], $4::bigint[], $5::int[], $6::text[], $7::bigint[])
-    AS next(topic, partition, next_offset, leader_epoch, metadata, previous)
-), moved AS (
-  UPDATE public.eventlog_offsets AS kept
-  SET next_offset = next.next_offset, leader_epoch = next.leader_epoch, metadata = next.metadata
-  FROM next WHERE kept.connector = $1 AND kept.topic = next.topic
-    AND kept.partition = next.partition AND kept.next_offset = previous
-  RETURNING 1
-), added AS (
-  INSERT INTO public.eventlog_offsets
-  SELECT $1, topic, partition, next_offset, leader_epoch, metadata FROM next WHERE previous IS NULL
-  ON CONFLICT DO NOTHING RETURNING 1
-) SELECT ((SELECT count(*) FROM moved) + (SELECT count(*) FROM added))::text)";
 
 // Rows in the binary format of COPY.
 class CopyRows {
@@ -111,7 +76,9 @@ class CopyRows {
 
 class Sink final : public SinkTask {
  public:
-  explicit Sink(PostgresSinkOptions options) : options_(std::move(options)) {}
+  explicit Sink(PostgresSinkOptions options)
+      : options_(std::move(options)),
+        offsets_(internal::OffsetsTable::Dialect::kPostgres, options_.name) {}
 
   absl::Status CheckOptions() const override {
     internal::ValidationErrors errors;
@@ -122,11 +89,15 @@ class Sink final : public SinkTask {
     return errors.Check("PostgresSinkOptions");
   }
 
+  std::string_view Kind() const override { return "inbox"; }
+  void Initialize(const TaskContext& context) override { offsets_.Initialize(context); }
+
   absl::StatusOr<std::optional<std::vector<TopicPartitionOffset>>> Open() override {
     EVENTLOG_RETURN_IF_ERROR(session_.Connect(options_.connection));
-    EVENTLOG_RETURN_IF_ERROR(session_.Lock("sink " + options_.name));
-    EVENTLOG_RETURN_IF_ERROR(FindOffsetsTable());
-    EVENTLOG_ASSIGN_OR_RETURN(auto offsets, ReadOffsets());
+    EVENTLOG_RETURN_IF_ERROR(session_.BeginTransaction());
+    EVENTLOG_ASSIGN_OR_RETURN(schema_, Schema::Find(&session_, offsets_.claim()));
+    EVENTLOG_ASSIGN_OR_RETURN(std::vector<TopicPartitionOffset> offsets, offsets_.Open(*schema_));
+    EVENTLOG_RETURN_IF_ERROR(session_.Execute("COMMIT"));
     EVENTLOG_RETURN_IF_ERROR(session_.Execute(kRelations));
     EVENTLOG_RETURN_IF_ERROR(TryStatement());
     return offsets;
@@ -135,57 +106,27 @@ class Sink final : public SinkTask {
   absl::Status Put(absl::Span<const Record> records,
                    absl::Span<const TopicPartitionOffset> next) override {
     absl::Status stored = session_.Execute("BEGIN");
+    if (stored.ok()) stored = offsets_.Move(*schema_, next);
+    is_isolable_ = stored.ok() && !records.empty();
     if (stored.ok() && !records.empty()) stored = Copy(records);
     if (stored.ok() && !records.empty()) stored = session_.Execute(options_.statement);
-    if (stored.ok()) stored = MoveOffsets(next);
     if (stored.ok()) stored = session_.Execute("COMMIT");
     if (!stored.ok()) {
       // Roll back, because returning InvalidArgument promises that nothing was stored, and because
       // the next Put cannot run in an aborted transaction.
       const absl::Status undone = session_.Execute("ROLLBACK");
+      is_isolable_ = is_isolable_ && undone.ok();
       return undone.ok() ? stored : undone;
     }
-    for (const TopicPartitionOffset& offset : next) {
-      expected_offsets_[{offset.topic, offset.partition}] = offset.offset;
-    }
+    offsets_.NoteStored(next);
     return absl::OkStatus();
   }
 
+  PutFailure DescribeFailure() const override { return {.is_isolable = is_isolable_}; }
   void Stop() override { session_.Close(); }
   void Wakeup() override { session_.Wakeup(); }
 
  private:
-  // Creates the table if it is missing. Another sink may create it concurrently.
-  absl::Status FindOffsetsTable() {
-    EVENTLOG_ASSIGN_OR_RETURN(const bool exists, HasOffsetsTable());
-    if (exists) return absl::OkStatus();
-    const absl::Status created = session_.Execute(kOffsetsTable);
-    if (created.ok()) return created;
-    EVENTLOG_ASSIGN_OR_RETURN(const bool exists_now, HasOffsetsTable());
-    return exists_now ? absl::OkStatus() : created;
-  }
-
-  absl::StatusOr<bool> HasOffsetsTable() {
-    EVENTLOG_ASSIGN_OR_RETURN(
-        const Result found, session_.Query("SELECT to_regclass('public.eventlog_offsets')::text"));
-    return PQgetisnull(found.get(), 0, 0) == 0;
-  }
-
-  absl::StatusOr<std::vector<TopicPartitionOffset>> ReadOffsets() {
-    EVENTLOG_ASSIGN_OR_RETURN(const Result rows, session_.Query(kReadOffsets, {options_.name}));
-    std::vector<TopicPartitionOffset> offsets;
-    expected_offsets_.clear();
-    for (int row = 0; row < PQntuples(rows.get()); ++row) {
-      offsets.push_back({.topic = std::string(Field(rows, row, 0)),
-                         .partition = static_cast<int32_t>(NumberField(rows, row, 1)),
-                         .offset = NumberField(rows, row, 2),
-                         .leader_epoch = static_cast<int32_t>(NumberField(rows, row, 3)),
-                         .metadata = std::string(Field(rows, row, 4))});
-      expected_offsets_[{offsets.back().topic, offsets.back().partition}] = offsets.back().offset;
-    }
-    return offsets;
-  }
-
   // Runs the user's statement once without records. This detects a missing table early, and detects
   // a COMMIT in the statement before it can do harm. Data errors are ignored, because there is no
   // data yet.
@@ -246,35 +187,11 @@ class Sink final : public SinkTask {
     return is_latest;
   }
 
-  absl::Status MoveOffsets(absl::Span<const TopicPartitionOffset> next) {
-    Array topics, partitions, offsets, epochs, metadata, previous;
-    for (const TopicPartitionOffset& offset : next) {
-      topics.Add(offset.topic);
-      partitions.Add(offset.partition);
-      offsets.Add(offset.offset);
-      epochs.Add(offset.leader_epoch);
-      metadata.Add(offset.metadata);
-      const auto left = expected_offsets_.find({offset.topic, offset.partition});
-      if (left == expected_offsets_.end()) {
-        previous.AddNull();
-      } else {
-        previous.Add(left->second);
-      }
-    }
-    EVENTLOG_ASSIGN_OR_RETURN(
-        const Result moved,
-        session_.Query(kMoveOffsets,
-                       {options_.name, topics.text(), partitions.text(), offsets.text(),
-                        epochs.text(), metadata.text(), previous.text()}));
-    if (NumberField(moved, 0, 0) == static_cast<int64_t>(next.size())) return absl::OkStatus();
-    return absl::AbortedError("another client has changed the stored offsets of sink " +
-                              options_.name);
-  }
-
   const PostgresSinkOptions options_;
+  internal::OffsetsTable offsets_;
   Session session_;
-  std::map<TopicPartition, int64_t>
-      expected_offsets_;  // the offsets that this sink last read or wrote
+  std::optional<Schema> schema_;  // of the offsets
+  bool is_isolable_ = false;      // the last Put has failed in the statement or at the commit
 };
 
 }  // namespace
