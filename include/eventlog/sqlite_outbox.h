@@ -66,9 +66,9 @@ std::string SqliteOutboxSchema();
 class SqliteOutbox {
  public:
   // Opens the outbox. Creates and claims the table if necessary, and waits up to 5 s for other
-  // writers. FailedPrecondition: the database is not in WAL mode; or the log's events do not match
-  // the database because the table was dropped or one of the two was restored from a backup, and
-  // the message explains how to proceed; or (kGroupActive, without `standby`) the name is in use.
+  // writers. FailedPrecondition: the database is not in WAL mode. Without `standby` also: the name
+  // is in use (kGroupActive); or the log's events do not match the database, because the table was
+  // dropped or one of the two was restored from a backup, and the message explains how to proceed.
   // NotFound: the database does not exist. InvalidArgument (kInvalidOption). Other errors as
   // Connector::Start and Append.
   [[nodiscard]] static absl::StatusOr<SqliteOutbox> Open(Log& log,

@@ -35,6 +35,7 @@ absl::StatusOr<std::optional<StoredClaim>> Claim::Read(SqlConnection& database) 
 
 absl::StatusOr<ClaimDecision> Claim::Decide(SqlConnection& database, const TableState& table) {
   using Action = ClaimDecision::Action;
+  if (request_.owner.empty()) return ClaimDecision();
   EVENTLOG_ASSIGN_OR_RETURN(const std::optional<StoredClaim> stored, Read(database));
   if (request_.is_adopting) return ClaimDecision{Action::kAdopt, stored};
   const bool is_ours = stored.has_value() && stored->owner == request_.owner;
@@ -60,9 +61,9 @@ absl::StatusOr<ClaimDecision> Claim::Take(SqlConnection& database, const TableSt
   // All inboxes share one table, as do all views. Once it exists again, only the lack of a claim
   // shows the others that their positions are lost.
   if (!table.exists && request_.kind != "outbox") {
-    EVENTLOG_RETURN_IF_ERROR(
-        database.Run(fmt::format("DELETE FROM {} WHERE kind = $1 AND name <> $2", claims),
-                     {request_.kind, request_.name}));
+    EVENTLOG_RETURN_IF_ERROR(database.Run(
+        fmt::format("DELETE FROM {} WHERE kind = $1 AND NOT (name = $2 AND owner = $3)", claims),
+        {request_.kind, request_.name, request_.owner}));
   }
   if (decision.action != ClaimDecision::Action::kKeep) EVENTLOG_RETURN_IF_ERROR(Store(database));
   was_held_ = true;
@@ -97,6 +98,7 @@ absl::StatusOr<std::optional<StoredClaim>> Claim::Select(SqlConnection& database
 }
 
 absl::StatusOr<std::string> Claim::Verify(SqlConnection& database, std::string_view lock) const {
+  if (request_.owner.empty()) return "";
   EVENTLOG_ASSIGN_OR_RETURN(const std::optional<StoredClaim> stored, Select(database, lock));
   if (stored.has_value() && stored->owner == request_.owner) return stored->detail;
   return absl::AbortedError(fmt::format("the {} {} no longer belongs to this log in {}",

@@ -58,7 +58,8 @@ struct ClaimDecision {
 };
 
 // Keep one object across reconnects, so that a log in memory that has lost its claim to another
-// does not take it back.
+// does not take it back. A request without an owner claims and checks nothing: `eventlog connect
+// --check` opens tasks without a log.
 class Claim {
  public:
   void Request(ClaimRequest request) { request_ = std::move(request); }

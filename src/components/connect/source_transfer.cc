@@ -117,6 +117,7 @@ absl::Status SourceTransfer::Store(SourceRecords* read, MoveResult* moved) {
     EVENTLOG_RETURN_IF_ERROR(FindRejected(read));
     if (read->errors.size() > known) written = Write(*read);
   }
+  if (!written.ok() && rejected_.has_value()) moved->failing = {*rejected_};
   EVENTLOG_RETURN_IF_ERROR(written);
   moved->dead_letters = std::ssize(read->errors);
   moved->records = std::ssize(read->records) - moved->dead_letters;
@@ -141,8 +142,9 @@ absl::Status SourceTransfer::FindRejected(SourceRecords* read) {
 }
 
 absl::Status SourceTransfer::Write(const SourceRecords& read) {
+  rejected_.reset();
   if (options_.dead_letter_topic.empty() && !read.errors.empty()) {
-    return WithNameOf(read.records[read.errors.begin()->first], read.errors.begin()->second);
+    return Reject(read.records[read.errors.begin()->first], read.errors.begin()->second);
   }
   WriteBatch batch;
   for (std::size_t i = 0; i < read.records.size(); ++i) {
@@ -163,7 +165,12 @@ absl::Status SourceTransfer::Write(const SourceRecords& read) {
   const absl::Status stored = log_->Write(batch);
   const std::size_t failed = FailedIndex(stored).value_or(read.records.size());
   const bool is_known = failed < read.records.size() && read.errors.empty();
-  return is_known ? WithNameOf(read.records[failed], stored) : stored;
+  return is_known ? Reject(read.records[failed], stored) : stored;
+}
+
+absl::Status SourceTransfer::Reject(const Record& record, const absl::Status& why) {
+  rejected_ = {.topic = record.topic, .partition = -1, .offset = record.offset};
+  return WithNameOf(record, why);
 }
 
 // A value that could make `batch` too large is written immediately instead, in parts.

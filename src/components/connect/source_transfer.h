@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -37,6 +38,7 @@ class SourceTransfer : public Transfer {
   // Adds an error to `read` for each record that the log would reject.
   absl::Status FindRejected(SourceRecords* read);
   absl::Status Write(const SourceRecords& read);
+  absl::Status Reject(const Record& record, const absl::Status& why);
   absl::Status AddDeadLetter(Record record, const absl::Status& why, WriteBatch* batch);
   absl::StatusOr<const Topic*> FindTopic(const std::string& name);
 
@@ -44,7 +46,8 @@ class SourceTransfer : public Transfer {
   const std::unique_ptr<SourceTask> task_;
   const ConnectorOptions options_;
   const Consumer* member_ = nullptr;
-  std::string position_;  // as stored in the log
+  std::string position_;                   // as stored in the log
+  std::optional<FailingRecord> rejected_;  // by the last Write
   std::map<std::string, Topic> topics_;
 };
 

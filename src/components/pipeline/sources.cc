@@ -105,6 +105,15 @@ Plan ReadMysql(const std::string& url, Settings* settings) {
   return PlanOf(ReadConnector(settings), [options] { return MysqlSource(options); });
 }
 
+StartFunction StartOf(const SqliteOutboxOptions& options) {
+  return [options](Log& log, bool standby) -> absl::StatusOr<std::unique_ptr<Running>> {
+    SqliteOutboxOptions chosen = options;
+    chosen.standby = standby;
+    EVENTLOG_ASSIGN_OR_RETURN(SqliteOutbox outbox, SqliteOutbox::Open(log, chosen));
+    return std::make_unique<RunningOutbox>(std::move(outbox));
+  };
+}
+
 // Reads a source with a URL such as "sqlite:shop.db".
 Plan ReadSqlite(const std::string& url, Settings* settings) {
   SqliteOutboxOptions options = {.name = settings->name()};
@@ -113,14 +122,14 @@ Plan ReadSqlite(const std::string& url, Settings* settings) {
   settings->Read("dead_letter_topic", &options.dead_letter_topic);
   settings->Read("add_id", &options.add_id);
   settings->Read("delete_relayed", &options.delete_relayed);
-  const auto start = [options](Log& log, bool standby) -> absl::StatusOr<std::unique_ptr<Running>> {
-    SqliteOutboxOptions chosen = options;
-    chosen.standby = standby;
-    EVENTLOG_ASSIGN_OR_RETURN(SqliteOutbox outbox, SqliteOutbox::Open(log, chosen));
-    return std::make_unique<RunningOutbox>(std::move(outbox));
-  };
-  return {
-      .name = settings->name(), .start = start, .check = [start] { return CheckOptions(start); }};
+  if (!options.dead_letter_topic.empty()) {
+    CheckTopics("dead_letter_topic", {options.dead_letter_topic}, settings);
+  }
+  SqliteOutboxOptions unclaimed = options;  // the log of a check must not claim the table
+  unclaimed.relay = false;
+  return {.name = settings->name(),
+          .start = StartOf(options),
+          .check = [start = StartOf(unclaimed)] { return CheckOptions(start); }};
 }
 
 }  // namespace

@@ -127,6 +127,7 @@ class Outbox final : public SourceTask {
     absl::StatusOr<internal::EventFd> wake = internal::EventFd::Create();
     created_ = wake.status();
     if (wake.ok()) wake_.emplace(*std::move(wake));
+    Initialize({});
   }
 
   absl::Status CheckOptions() const override {

@@ -9,7 +9,6 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/time/time.h"
-#include "base/error.h"
 #include "base/no_cancellation.h"
 #include "eventlog/clock.h"
 #include "eventlog/random.h"
@@ -214,15 +213,6 @@ absl::Status Session::Copy(const std::string& statement, absl::FunctionRef<std::
   EVENTLOG_ASSIGN_OR_RETURN(const Result copied,
                             AwaitResult(PQputCopyEnd(connection_.get(), nullptr) == 1));
   return StatusOf(connection_.get(), copied.get());
-}
-
-absl::Status Session::Lock(const std::string& name) {
-  const absl::Status locked = Query(
-                                  "SELECT set_config('lock_timeout', '500ms', true), "
-                                  "pg_advisory_lock(hashtextextended($1, 0))",
-                                  {name})
-                                  .status();
-  return internal::Annotate(locked, "waiting for another connector to release the lock on " + name);
 }
 
 // --- waiting

@@ -50,8 +50,6 @@ class Session {
   // Executes a COPY FROM STDIN with the chunks that `next` returns, until one is empty.
   absl::Status Copy(const std::string& statement, absl::FunctionRef<std::string()> next);
 
-  // Acquires the advisory lock with this name, and holds it until the session ends.
-  absl::Status Lock(const std::string& name);
   // Waits until the server sends something, `wake_fd` is readable, or `timeout` expires. Returns
   // whether a notification with this payload has arrived since the last call.
   bool AwaitNotification(std::string_view payload, int wake_fd, absl::Duration timeout);

@@ -44,7 +44,9 @@ absl::Status PrepareToAppend(internal::SharedLog* log, const SqliteOutboxOptions
   return position.empty() ? sqlite::CreateOutbox(options.database) : absl::OkStatus();
 }
 
-absl::Status StartSource(internal::SharedLog* log, const std::string& name, SourceTask* source) {
+absl::Status StartSource(internal::SharedLog* log, const SqliteOutboxOptions& options,
+                         SourceTask* source) {
+  const std::string& name = options.name;
   EVENTLOG_ASSIGN_OR_RETURN(const std::string position, internal::StoredPosition(log, name));
   TaskContext context = {.name = name, .has_position = !position.empty()};
   EVENTLOG_ASSIGN_OR_RETURN(context.lineage, LineageOf(**log));
@@ -54,8 +56,8 @@ absl::Status StartSource(internal::SharedLog* log, const std::string& name, Sour
   switch (ReasonOf(started)) {
     case ErrorReason::kWrongLog:  // the connector reports it, and appends reach the table's log
       return absl::OkStatus();
-    case ErrorReason::kDurableDataMissing:
-      return absl::FailedPreconditionError(started.message());
+    case ErrorReason::kDurableDataMissing:  // with standbys, only some workers would fail
+      return options.standby ? absl::OkStatus() : absl::FailedPreconditionError(started.message());
     default:
       return started;
   }
@@ -72,7 +74,7 @@ absl::Status CheckDatabase(internal::SharedLog* log, const SqliteOutboxOptions& 
   if (is_standby || ReasonOf((*log)->CheckWritable()) == ErrorReason::kNotLeader) {
     return PrepareToAppend(log, options);
   }
-  const absl::Status started = StartSource(log, options.name, source);
+  const absl::Status started = StartSource(log, options, source);
   const absl::Status held = name->CheckMembership();
   return held.ok() ? started : options.standby ? absl::OkStatus() : held;
 }
