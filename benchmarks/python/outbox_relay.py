@@ -1,9 +1,11 @@
-"""Measures the outbox: the latency from a commit to a consumer, and the time and memory to relay a backlog.
+"""Measures the outbox: the latency from a commit to a consumer, the cost of a backlog, and that of a bulk append.
 
-The relay runs in its own process, in Python or as `eventlog connect`. This process is a standby that appends.
+For the first two, the relay runs in its own process, in Python or as `eventlog connect`. This process is a standby
+that appends.
 """
 
 import argparse
+import os
 import random
 import re
 import sqlite3
@@ -13,13 +15,15 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
 import eventlog
 
 COMMITS = 100
+BULK_RECORDS = 2000
+BULK_TURNS = 30
 
 
 def connect(url: str) -> Any:
@@ -90,24 +94,73 @@ def measure(cli: str | None, folder: Path, url: str, rows: int) -> str:
     return result
 
 
+def cpu_seconds() -> float:
+    """Of this process, and of PostgreSQL if it runs on this machine."""
+    ticks = 0
+    for path in Path("/proc").glob("[0-9]*/stat"):
+        with suppress(OSError):  # it has exited
+            name, _, fields = path.read_text().rpartition(")")
+            ticks += sum(map(int, fields.split()[11:15])) if name.endswith("(postgres") else 0
+    return time.process_time() + ticks / os.sysconf("SC_CLK_TCK")
+
+
+def measure_bulk(folder: Path, url: str) -> str:
+    """Each transaction is followed by `catch_up`, with the relay in this process."""
+    pairs = [(f"order-{number}", "x" * 100) for number in range(BULK_RECORDS)]
+
+    def by_hand() -> None:
+        if url.startswith("postgres"):
+            rows = "SELECT 'orders', * FROM unnest(%s::text[], %s::text[])"
+            columns = [list(column) for column in zip(*pairs, strict=True)]
+            connection.execute(f"INSERT INTO eventlog_outbox(topic, key, value) {rows}", columns)
+        else:
+            connection.executemany("INSERT INTO eventlog_outbox(topic, key, value) VALUES ('orders', ?, ?)", pairs)
+
+    def append_each() -> None:
+        for key, value in pairs:
+            outbox.append(connection, "orders", value, key=key)
+
+    ways = {"SQL": by_hand, "extend": lambda: outbox.extend(connection, "orders", pairs), "append": append_each}
+    results = []
+    with eventlog.open(folder / "log") as log, closing(connect(url)) as connection:
+        outbox = log.outbox(lambda: connect(url))
+        for name, way in ways.items():
+            turns, start = BULK_TURNS // 10 if way is append_each else BULK_TURNS, cpu_seconds()
+            for _ in range(turns):
+                way()
+                connection.commit()
+                outbox.catch_up()
+            results.append(f"{name} {1000 * (cpu_seconds() - start) / turns:.0f} ms")
+    return ", ".join(results)
+
+
+@contextmanager
+def empty_outbox(postgres: str | None) -> Iterator[tuple[Path, str]]:
+    """Yields a folder and the database."""
+    with tempfile.TemporaryDirectory(dir=".") as name:
+        url = postgres or str(Path(name, "shop.db").absolute())
+        execute(url, "DROP TABLE IF EXISTS eventlog_outbox, eventlog_owners" if postgres else "PRAGMA journal_mode=WAL")
+        yield Path(name).absolute(), url
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("cli")
-    parser.add_argument("--postgres", metavar="URL", help="also measure this database, whose outbox table is dropped")
+    parser.add_argument("--postgres", metavar="URL", help="also measure this database, whose outbox tables are dropped")
     parser.add_argument("--rows", type=int, default=1_000_000)
     parser.add_argument("--relay", help=argparse.SUPPRESS)
     options = parser.parse_args()
     if options.relay:
         eventlog.open("log").outbox(lambda: connect(options.relay), name="relay")
         time.sleep(1e6)
-    for kind in ["SQLite", "PostgreSQL"] if options.postgres else ["SQLite"]:
+    for kind, postgres in [("SQLite", None), ("PostgreSQL", options.postgres)][: 2 if options.postgres else 1]:
         for language, cli in [("Python", None), ("C++", str(Path(options.cli).absolute()))]:
-            with tempfile.TemporaryDirectory(dir=".") as name:
-                folder = Path(name).absolute()
-                url = str(folder / "shop.db") if kind == "SQLite" else options.postgres
-                drop = "DROP TABLE IF EXISTS eventlog_outbox; DROP SEQUENCE IF EXISTS eventlog_outbox_batches"
-                execute(url, "PRAGMA journal_mode=WAL" if kind == "SQLite" else drop)
+            with empty_outbox(postgres) as (folder, url):
                 print(f"{kind}, relay in {language}: {measure(cli, folder, url, options.rows)}", flush=True)
+        with empty_outbox(postgres) as (folder, url):
+            print(
+                f"{kind}, CPU time for {BULK_RECORDS} records and their relay: {measure_bulk(folder, url)}", flush=True
+            )
 
 
 if __name__ == "__main__":
