@@ -11,7 +11,10 @@
 #include <string>
 #include <vector>
 
+#include "components/replication/machines.h"
 #include "eventlog/eventlog.h"
+#include "eventlog/health.h"
+#include "eventlog/lineage.h"
 #include "eventlog/sqlite_inbox.h"
 #include "eventlog/sqlite_view.h"
 #include "support/catch.h"
@@ -172,8 +175,10 @@ TEST_CASE("new events are not lost after the SQLite database is restored from a 
   const auto refused = SqliteOutbox::Open(world.log, {.database = path});
   CHECK(absl::IsFailedPrecondition(refused.status()));
   CHECK_THAT(std::string(refused.status().message()), Contains("the database is older"));
-  CHECK_THAT(std::string(refused.status().message()), Contains("eventlog group delete"));
-  REQUIRE(world.log.DeleteGroup("sqlite-outbox").ok());
+  CHECK_THAT(std::string(refused.status().message()), Contains("eventlog connector adopt"));
+  const bool adopts = GENERATE(true, false);
+  REQUIRE((adopts ? AdoptTable(world.log, "sqlite-outbox") : world.log.DeleteGroup("sqlite-outbox"))
+              .ok());
   auto outbox = SqliteOutbox::Open(world.log, {.database = path});
   REQUIRE(outbox.ok());
   REQUIRE(outbox->connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
@@ -223,7 +228,7 @@ TEST_CASE("the SQLite outbox reads the new database when the file at its path is
   std::filesystem::rename(directory / "empty.db", path);
   // SQLite would apply the old database's WAL, which exists if "b" was not checkpointed.
   for (const char* suffix : {"-shm", "-wal"}) std::filesystem::remove(path + suffix);
-  AwaitError(*outbox, "the database is older");
+  AwaitError(*outbox, "the table eventlog_outbox is missing");
   std::filesystem::remove(path);
   AwaitError(*outbox, "cannot open the database");
 }
@@ -274,23 +279,14 @@ TEST_CASE("the SQLite outbox continues after a backup is copied over its databas
   CHECK(ReadTopic(&log, "t") == Strings{"a", "b"});
 }
 
-TEST_CASE("the SQLite outbox reports that its database was restored while it was open") {
+TEST_CASE("the SQLite outbox continues if its relayed rows are deleted while it is open") {
   World world;
   SqliteOutbox outbox = world.Open();
-  world.host.Do("VACUUM INTO '" + world.directory / "backup.db" + "'");
-  const auto add = [&] {
-    world.host.Do("INSERT INTO eventlog_outbox(topic, value) VALUES('t', 'v')");
+  for (int i = 0; i < 2; ++i) {
+    world.host.Do("DELETE FROM eventlog_outbox; INSERT INTO eventlog_outbox(topic) VALUES('t')");
     REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
-  };
-  add();
-  world.host.Do("DELETE FROM eventlog_outbox");  // the log already has these rows
-  add();
-  const Host backup(world.directory / "backup.db");
-  sqlite3_backup* const restore =
-      sqlite3_backup_init(world.host.get(), "main", backup.get(), "main");
-  REQUIRE(sqlite3_backup_step(restore, -1) == SQLITE_DONE);
-  REQUIRE(sqlite3_backup_finish(restore) == SQLITE_OK);
-  AwaitError(outbox, "the database is older");
+  }
+  CHECK(ReadTopic(&world.log, "t").size() == 2);
 }
 
 TEST_CASE("text timestamps in older SQLite outbox tables are parsed") {
@@ -341,24 +337,71 @@ TEST_CASE("text from a UTF-16 database is stored in the log as UTF-8") {
   CHECK(records[1].value() == "42");
 }
 
-TEST_CASE("a log that was restored from a backup does not silently skip SQLite events") {
+TEST_CASE("a log in memory discards the SQLite rows of its predecessor, and no others") {
   World world;
-  Log older = *Log::Open({.memory = true});
-  {
-    SqliteOutbox outbox = world.Open();
-    for (int i = 0; i < 3; ++i) {
-      REQUIRE(outbox.Append(world.host.get(), "t", {.value = "v"}).ok());
-      REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
-      if (i > 0) continue;
-      WriteBatch position;
-      position.CommitOffsets({.group = "sqlite-outbox"},
-                             *world.log.CommittedOffsets("sqlite-outbox"));
-      REQUIRE(older.Write(position).ok());
-    }
-    REQUIRE(outbox.DeleteRelayed(world.host.get()).ok());
+  SqliteOutbox first = world.Open();
+  for (const char* value : {"a", "b"}) {
+    REQUIRE(first.Append(world.host.get(), "t", {.value = value}).ok());
+    REQUIRE(first.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
   }
-  const auto refused = SqliteOutbox::Open(older, {.database = world.path});
-  CHECK_THAT(std::string(refused.status().message()), Contains("that row was deleted"));
+  const bool is_closed = GENERATE(true, false);
+  if (is_closed) {
+    REQUIRE(first.Close().ok());
+    world.host.Do("INSERT INTO eventlog_outbox(topic, value) VALUES('t', 'early')");
+  }
+  Log log = *Log::Open({.memory = true});
+  SqliteOutbox second = SqliteOutbox::Open(log, {.database = world.path}).value();
+  REQUIRE(second.Append(world.host.get(), "t", {.value = "c"}).ok());
+  if (!is_closed) AwaitError(first, "belongs to");
+  REQUIRE(second.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
+  CHECK(ReadTopic(&log, "t") == (is_closed ? Strings{"early", "c"} : Strings{"c"}));
+}
+
+TEST_CASE("an SQLite outbox without a relay appends, and leaves the table to another log") {
+  World world;
+  Log other = *Log::Open({.directory = world.directory / "other"});
+  SqliteOutbox host = SqliteOutbox::Open(other, {.database = world.path, .relay = false}).value();
+  REQUIRE(host.Append(world.host.get(), "t", {.value = "a"}).ok());
+  CHECK(host.connector().Describe().state == ConnectorDescription::State::kClosed);
+  SqliteOutbox outbox = world.Open();
+  REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
+  CHECK(ReadTopic(&world.log, "t") == Strings{"a"});
+  CHECK(other.ListTopics()->empty());
+}
+
+TEST_CASE("a promoted replica continues the SQLite outbox of its leader") {
+  World world;
+  Machines machines;
+  Replica leader = machines.Open(&machines.disks[0], "a");
+  Replica follower = machines.Open(&machines.disks[1], "b", "a");
+  SqliteOutbox active = SqliteOutbox::Open(leader.log(), {.database = world.path}).value();
+  SqliteOutbox idle = SqliteOutbox::Open(follower.log(), {.database = world.path}).value();
+  for (const char* value : {"a", "b"}) {
+    REQUIRE(active.Append(world.host.get(), "t", {.value = value}).ok());
+    REQUIRE(active.connector().CatchUp(absl::Seconds(1)) == absl::OkStatus());
+  }
+  machines.Run(leader, absl::Seconds(5));
+  leader = Replica();
+  REQUIRE(follower.Promote().ok());
+  REQUIRE(idle.Append(world.host.get(), "t", {.value = "c"}).ok());
+  REQUIRE(idle.connector().CatchUp(absl::Seconds(5)) == absl::OkStatus());
+  CHECK(ReadTopic(&follower.log(), "t") == Strings{"a", "b", "c"});
+}
+
+TEST_CASE("without a dead-letter topic, the health of an outbox names its rejected row") {
+  World world;
+  world.host.Do(SqliteOutboxSchema() + R"(INSERT INTO eventlog_outbox(topic, value)
+      VALUES ('t', 'good'), ('t', zeroblob(2000000)))");
+  SqliteOutbox outbox = world.Open();
+  std::vector<FailingRecord> records;
+  for (int i = 0; i < 2'000 && records.empty(); ++i) {
+    absl::SleepFor(absl::Milliseconds(10));
+    const auto described = DescribeHealth(world.log).value();
+    for (const auto& health : described) records = health.report.records;
+  }
+  REQUIRE(records.size() == 1);
+  CHECK(records[0].partition == -1);
+  CHECK(records[0].offset == 2);
 }
 
 TEST_CASE("the relay never causes SQLITE_BUSY in an application without a busy timeout") {
@@ -438,39 +481,6 @@ TEST_CASE("the SQLite relay sets bad rows aside, and can delete the relayed ones
   CHECK(ReadTopic(&world.log, "dead").size() == 2);
   REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
   CHECK(world.host.Get("SELECT count(*) FROM eventlog_outbox") == "1");
-
-  outbox = SqliteOutbox();
-  world.log = *Log::Open({.memory = true});
-  outbox = world.Open();
-  REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
-  CHECK_THAT(outbox.connector().Describe().warning, Contains("its first 2 rows are deleted"));
-}
-
-TEST_CASE("the SQLite inbox applies each record once, despite errors and a second instance") {
-  World world;
-  world.host.Do("CREATE TABLE invoices(item)");
-  const Topic orders = world.log.OpenTopic("orders").value();
-  for (const char* item : {"a", "bad", "busy", "d"}) REQUIRE(orders.Append({.value = item}).ok());
-  int failures = 2;
-  const auto apply = [&](sqlite3* database, const Record& order) {
-    const std::string sql = "INSERT INTO invoices VALUES ('" + *order.value + "'); COMMIT";
-    sqlite3_exec(database, sql.c_str(), nullptr, nullptr, nullptr);
-    if (order.value == "busy" && failures-- > 0) return absl::UnavailableError("");
-    return order.value == "bad" ? absl::InvalidArgumentError("") : absl::OkStatus();
-  };
-  const auto stale = SqliteInbox({world.path, "billing", apply});
-  REQUIRE(stale->Open().ok());
-  for (const char* name : {"first", "second"}) {
-    Connector inbox = Connector::Start(world.log, SqliteInbox({world.path, "billing", apply}),
-                                       {.name = name,
-                                        .topics = {"orders"},
-                                        .dead_letter_topic = "dead",
-                                        .retry_backoff = absl::Milliseconds(1)})
-                          .value();
-    REQUIRE(inbox.CatchUp(absl::Seconds(30)) == absl::OkStatus());
-  }
-  CHECK(absl::IsAborted(stale->Put({{.value = "a"}}, {{"orders", 0, 1}})));
-  CHECK(world.host.Get("SELECT group_concat(item) FROM invoices") == "a,busy,d");
 }
 
 TEST_CASE("an SQLite view stores its checkpoint only with its transaction") {

@@ -173,21 +173,46 @@ TEST_CASE("an outbox table may have additional columns with any names") {
   CHECK(Orders(log) == "a");
 }
 
-TEST_CASE("only one connector at a time reads an outbox") {
+TEST_CASE("a log in memory discards the outbox rows that its predecessor has left") {
   const PostgresServer server;
   Log first_log = NewLog();
-  Log second_log = NewLog();
   Connector first = Relay(first_log, server.connection());
   CatchUp(first);
-  Connector second = Relay(second_log, server.connection());
-  AwaitError(second, "another connector to release the lock on outbox public.eventlog_outbox");
-  server.RunSql(Insert("'a'"));
-  CatchUp(first);
+  // The log rejects the second row, so both remain.
+  server.RunSql(Insert("'left', repeat('x', 2000000)"));
+  AwaitError(first, "record 2");
   REQUIRE(first.Close().ok());
-  server.RunSql(Insert("'b'"));
+  server.RunSql(Insert("'later'"));
+  Log second_log = NewLog();
+  Connector second = Relay(second_log, server.connection());
   CatchUp(second);
-  CHECK(Orders(first_log) == "a");
-  CHECK(Orders(second_log) == "b");
+  CHECK(Orders(second_log) == "later");
+}
+
+TEST_CASE("outbox functions follow the search_path of their connection") {
+  const PostgresServer server;
+  server.RunSql(R"(CREATE SCHEMA shop; CREATE SCHEMA "it's")");
+  const std::string connection = server.connection() + " options=-csearch_path=shop";
+  const Session session(PQconnectdb(connection.c_str()), &PQfinish);
+  REQUIRE(CreatePostgresOutbox(session.get(), "order").ok());
+  REQUIRE(AppendToOutbox(session.get(), "orders", {.value = "a"}, "order").ok());
+  CHECK(server.RunSql("SELECT count(*) FROM shop.order") == "1");
+  CHECK(absl::IsInvalidArgument(AppendToOutbox(session.get(), "orders", {}, "a;b")));
+  RunSql(session.get(), R"(SET search_path = "it's")");
+  CHECK_THAT(CreatePostgresOutbox(session.get()).ToString(), Catch::Contains("needs a schema"));
+}
+
+TEST_CASE("a relay that continues in public rejects a second table on its search_path") {
+  const PostgresServer server;
+  Log log = NewLog();
+  Connector relay = Relay(log, server.connection());
+  CatchUp(relay);
+  server.RunSql(Insert("'a'"));
+  CatchUp(relay);
+  REQUIRE(relay.Close().ok());
+  server.RunSql("CREATE SCHEMA shop; SET search_path = shop; " + PostgresOutboxSchema());
+  relay = Relay(log, server.connection() + " options=-csearch_path=shop");
+  AwaitError(relay, "but appends go to shop.eventlog_outbox");
 }
 
 TEST_CASE("the outbox source reports why it cannot read the table, and resumes after a fix") {
@@ -206,9 +231,7 @@ TEST_CASE("the outbox source reports why it cannot read the table, and resumes a
   server.RunSql("ALTER TABLE eventlog_outbox RENAME COLUMN meta TO headers");
   CatchUp(relay);
   server.RunSql("ALTER TABLE eventlog_outbox RENAME TO away");
-  AwaitError(relay,
-             "the table public.eventlog_outbox no longer exists, but this connector has read "
-             "events from it");
+  AwaitError(relay, "the table public.eventlog_outbox is missing");
   server.RunSql("ALTER TABLE away RENAME TO eventlog_outbox");
   CatchUp(relay);  // the connector has checked the table after restarting
   server.RunSql("ALTER TABLE eventlog_outbox DISABLE TRIGGER number_at_commit; " + Insert("'b'"));
@@ -273,6 +296,7 @@ TEST_CASE("a renamed outbox table works with minimal grants once its schema SQL 
     CREATE ROLE app LOGIN; CREATE ROLE relay LOGIN; GRANT USAGE ON SCHEMA shop TO app, relay;
     GRANT INSERT ON shop.box TO app; GRANT SELECT, DELETE ON shop.box TO relay;
     GRANT SELECT, UPDATE ON SEQUENCE shop.box_batches TO relay;
+    GRANT SELECT, INSERT, UPDATE ON shop.eventlog_owners TO relay;
     GRANT CREATE ON SCHEMA public TO app)") == "");
   // The trigger runs with its owner's privileges, and resolves no name through the caller's
   // search_path.
@@ -301,49 +325,25 @@ TEST_CASE("a transaction's outbox rows share a commit number under SET CONSTRAIN
         "a|1 b|1 other|2");
 }
 
-TEST_CASE("restoring the database or the log never silently duplicates or skips outbox events") {
+TEST_CASE("restoring the server's files never silently duplicates outbox events") {
   PostgresServer server;
-  const TempDir directory;
-  Log log = OpenLog({.directory = directory / "log"});
-  REQUIRE(log.CreateTopic("orders").ok());
+  Log log = NewLog();
+  server.RunSql(PostgresOutboxSchema() + Insert("'a'"));
   Connector relay = Relay(log, server.connection());
   CatchUp(relay);
-  const auto take = [&](const std::string& event) {
-    server.RunSql(Insert(event));
-    CatchUp(relay);
-  };
-  take("'a'");
-  take("'b'");
   REQUIRE(relay.Close().ok());
-  server.RunSql(Insert("'c'"));
+  server.RunSql(Insert("'b'"));
   server.Save();
-  REQUIRE(log.Backup(directory / "backup").ok());
   relay = Relay(log, server.connection());
   CatchUp(relay);
-  take("'d'");
-  take("'e'");
-
-  SECTION("the database is restored") {
-    server.Restore();  // the outbox contains 'c' again
-    AwaitError(relay, "the database was restored from a backup: batch 5");
-    server.RunSql("DELETE FROM eventlog_outbox; SELECT setval('eventlog_outbox_batches', 5)");
-    take("'f'");
-    CHECK(Orders(log) == "a b c d e f");
-  }
-  SECTION("a dump is restored while the relay is connected") {
-    server.RunSql("SELECT setval('eventlog_outbox_batches', 2); " + Insert("'c'"));
-    AwaitError(relay, "the database was restored from a backup: batch 5");
-    CHECK(Orders(log) == "a b c d e");
-  }
-  SECTION("the log is restored") {
-    REQUIRE(relay.Close().ok());
-    log = OpenBackupAsLog({.directory = directory / "backup"});
-    relay = Relay(log, server.connection());
-    AwaitError(relay, "or this log was restored from a backup: batch 2");
-    server.RunSql(Insert("'c', 'd', 'e'") + "; SELECT setval('eventlog_outbox_batches', 2)");
-    take("'f'");
-    CHECK(Orders(log) == "a b c d e f");
-  }
+  server.RunSql(Insert("'c'"));
+  CatchUp(relay);
+  server.Restore();  // the outbox contains 'b' again
+  AwaitError(relay, "the database was restored from a backup: batch 3");
+  server.RunSql("DELETE FROM eventlog_outbox; SELECT setval('eventlog_outbox_batches', 3); " +
+                Insert("'d'"));
+  CatchUp(relay);
+  CHECK(Orders(log) == "a b c d");
 }
 
 TEST_CASE("the log has no event of a transaction that is lost in a PostgreSQL crash") {

@@ -44,7 +44,7 @@ class Pooler {
   pid_t process_ = 0;
 };
 
-TEST_CASE("PostgreSQL connectors reject a pooler that does not give them their own session") {
+TEST_CASE("the PostgreSQL sink rejects a pooler that does not give it its own session") {
   const PostgresServer server;
   server.RunSql("CREATE TABLE event(value bytea)");
   Log log = OpenLog({.memory = true});
@@ -61,7 +61,6 @@ TEST_CASE("PostgreSQL connectors reject a pooler that does not give them their o
                                       .statement = "INSERT INTO event SELECT raw FROM records"}),
                         {.name = "sink", .topics = {"events"}});
   if (mode != "session") {
-    AwaitError(outbox, "a connection pooler shares this session with other clients");
     AwaitError(sink, "a connection pooler shares this session with other clients");
     return;
   }
@@ -72,7 +71,7 @@ TEST_CASE("PostgreSQL connectors reject a pooler that does not give them their o
   CHECK(server.RunSql("SELECT count(*) FROM event") == "1");
 }
 
-TEST_CASE("the outbox source detects a connection pooler that alternates between two sessions") {
+TEST_CASE("the PostgreSQL sink detects a connection pooler that alternates between two sessions") {
   const PostgresServer server;
   const Pooler pooler(server, "pool_mode = transaction\nserver_round_robin = 1");
   PGconn* const clients[] = {PQconnectdb(pooler.connection().c_str()),
@@ -82,9 +81,10 @@ TEST_CASE("the outbox source detects a connection pooler that alternates between
   }
   for (PGconn* const client : clients) PQfinish(client);
   Log log = OpenLog({.memory = true});
-  auto outbox = *Connector::Start(log, PostgresOutbox({.connection = pooler.connection()}),
-                                  {.name = "outbox"});
-  AwaitError(outbox, "a connection pooler shares this session with other clients");
+  auto sink = *Connector::Start(
+      log, PostgresSink({.connection = pooler.connection(), .name = "t", .statement = "SELECT"}),
+      {.name = "sink", .topics = {"events"}});
+  AwaitError(sink, "a connection pooler shares this session with other clients");
 }
 
 }  // namespace

@@ -228,3 +228,40 @@ def test_a_job_is_part_of_its_transaction(
         "django", "shell", "-c", f"from shop.tasks import *; add.get_result({dropped!r})"
     ).finish()
     assert code == 1 and "TaskResultDoesNotExist" in output
+
+
+ENQUEUE_AFTER_A_READ = """
+from django.db import connection, transaction
+from shop.tasks import *
+with transaction.atomic():
+    connection.cursor().execute("SELECT count(*) FROM django_migrations")
+    print(add.enqueue(1, 2).id)
+"""
+
+
+def test_the_first_job_in_sqlite_may_follow_a_read(project: Project, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A claim on another connection would make the job's INSERT fail with SQLITE_BUSY."""
+    monkeypatch.setenv("TASK_OPTIONS", json.dumps({"database": "default"}))
+    project.manage("migrate")
+    id = project.manage("shell", "-v", "0", "-c", ENQUEUE_AFTER_A_READ).strip()
+    project.manage("eventlog_worker", "--burst")
+    assert project.outcomes([id]) == [[3]]
+
+
+def test_a_host_without_a_relay_enqueues_for_the_workers_of_its_schema(
+    project: Project, postgres: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    database = new_postgres(postgres)
+    name, server = database.url.rpartition("///")[2].split("?")
+    database.sql(f"CREATE ROLE django_{name} LOGIN; CREATE SCHEMA AUTHORIZATION django_{name}")
+    monkeypatch.setenv("POSTGRES", f"name={name}&{server}&user=django_{name}")
+    host = {"database": "default", "relay": False, "directory": str(tmp_path / "host")}
+    monkeypatch.setenv("TASK_OPTIONS", json.dumps(host))
+    project.manage("migrate")
+    ids = project.enqueue("[add.enqueue(1, 2)]")
+    assert database.sql(f"SELECT count(*), to_regclass('eventlog_outbox') FROM django_{name}.eventlog_outbox") == [
+        (1, None)
+    ]
+    monkeypatch.setenv("TASK_OPTIONS", json.dumps({"database": "default"}))
+    project.manage("eventlog_worker", "--burst")
+    assert project.outcomes(ids) == [[3]]

@@ -1,12 +1,14 @@
-"""Tests of the outbox and the inbox, on SQLite and PostgreSQL."""
+"""Tests of the Python outbox, on SQLite and PostgreSQL. contract_relay.py has those that C++ shares."""
 
 import asyncio
 import os
-import shutil
+import signal
 import sqlite3
 import sys
-from contextlib import closing, suppress
+from collections.abc import AsyncIterator
+from contextlib import ExitStack, asynccontextmanager, closing, nullcontext
 from datetime import UTC, datetime
+from functools import cache, partial
 from pathlib import Path
 from typing import Any
 
@@ -139,55 +141,232 @@ def test_the_backlog_has_a_size_and_an_age(database: Database) -> None:
         outbox.catch_up(LONG)
 
 
-def test_a_rejected_row_is_named_and_stops_no_other(
+def test_a_rejected_row_is_named_and_can_be_redriven(
     log: eventlog.Log, database: Database, caplog: pytest.LogCaptureFixture
 ) -> None:
     log.topic("stock", configs={"cleanup.policy": "compact"})
     with log.outbox(database, name="relay") as outbox:
-        text = "hex(zeroblob({} / 2))" if database.is_sqlite else "repeat('0', {})"
-        for topic, size in [("orders", 2), ("orders", 1_100_000), ("stock", 4), ("orders", 17_000_000), ("orders", 6)]:
-            database.sql(f"INSERT INTO eventlog_outbox(topic, value) VALUES ('{topic}', {text.format(size)})")
+        database.sql("INSERT INTO eventlog_outbox(topic, value) VALUES ('stock', 'lamp')")
         outbox.catch_up(LONG)
-        assert texts(log) == ["00", "000000"]
-        sizes = {b"2": 0, b"3": 0, b"4": 0}
-        for letter in log.read("relay.dead-letters"):
-            sizes[letter.headers["__dlq.errors.offset"]] += len(letter.value)
-        assert sizes == {b"2": 1_100_000, b"3": 4, b"4": 17_000_000}
-        assert "row 3 of relay, for topic stock" in caplog.text
-        log.delete_topic("stock")
-        assert outbox.redrive() == 1
-        assert texts(log, "stock") == ["0000"]
+    assert "row 1 of relay, for topic stock" in caplog.text
+    log.delete_topic("stock")
+    assert outbox.redrive() == 1
+    assert texts(log, "stock") == ["lamp"]
 
 
-def test_a_dump_that_is_restored_under_a_running_relay_is_detected(log: eventlog.Log, postgres: str) -> None:
-    database = new_postgres(postgres)
-    with log.outbox(database) as outbox:
-        for value in "123":
-            append(database, outbox, value)
-        with database.transaction() as connection:
-            connection.cursor().execute("SELECT setval('eventlog_outbox_batches', 0)")
-            outbox.append(connection, "orders", "1")
-        eventually(lambda: "the database was restored from a backup" in str(outbox.error))
-    assert texts(log, "orders") == ["1", "2", "3"]
-
-
-def test_a_restored_log_is_detected_and_reuses_no_id(
-    directory: Path, tmp_path: Path, database: Database, caplog: pytest.LogCaptureFixture
-) -> None:
-    with eventlog.open(directory) as log, log.outbox(database, name="relay") as outbox:
-        append(database, outbox, "1")
-        log.backup(tmp_path / "backup")
-        for value in "234":
-            append(database, outbox, value)
-        ids = {record.headers["id"] for record in log.read("orders")}
-    shutil.rmtree(directory)
-    eventlog.restore(tmp_path / "backup", directory)
-    with eventlog.open(directory) as log, log.outbox(database, name="relay") as outbox:
-        eventually(lambda: "restored from a backup" in str(outbox.error))
+def test_extend_adds_all_records_or_none(database: Database) -> None:
     with eventlog.memory() as log, log.outbox(database) as outbox:
-        append(database, outbox, "5")
-        assert [record.headers["id"] in ids for record in log.read("orders")][-1] is False
-    assert "this log has no position" in caplog.text
+        with database.transaction() as connection:
+            with raises("RECORD_TOO_LARGE"):
+                outbox.extend(connection, "orders", ["lost", "x" * 2**20])
+            with pytest.raises(TypeError, match="list of values"):
+                outbox.extend(connection, "orders", "ab")
+            outbox.extend(connection, "orders", [])
+            own = [("shop", b'\0"\\'), ("", "")]
+            items: list[Any] = [b"\xff", ("k", eventlog.DELETE), (None, "", own)]
+            outbox.extend(connection, "orders", items, headers={"shop": "main", "day": "1"})
+            outbox.extend(connection, "many", (str(number) for number in range(2001)))
+        outbox.catch_up(LONG)
+        plain, deletion, last = log.read("orders")
+        assert (plain.value, plain.has_key, plain.headers["shop"]) == (b"\xff", False, b"main")
+        assert (deletion.key, deletion.is_delete, last.is_delete) == ("k", True, False)
+        assert last.headers == {"day": b"1", "shop": b'\0"\\', "": b"", "id": last.headers["id"]}
+        assert texts(log, "many") == [str(number) for number in range(2001)]
+        with database.transaction() as connection:
+            outbox.extend(connection, "many", ["x"] * 1100)
+        outbox.catch_up(LONG)
+    assert database.sql("SELECT count(*) FROM eventlog_outbox") == [(1101 if database.is_sqlite else 0,)]
+
+
+@pytest.mark.parametrize("kind", ["asyncpg", "psycopg", "postgresql+asyncpg", "postgresql+psycopg", "sqlite+aiosqlite"])
+def test_asynchronous_drivers(request: pytest.FixtureRequest, tmp_path: Path, kind: str) -> None:
+    driver = pytest.importorskip(kind.rpartition("+")[2])
+    database = new_sqlite(tmp_path / "db") if "sqlite" in kind else new_postgres(request.getfixturevalue("postgres"))
+
+    @asynccontextmanager
+    async def transaction(source: Any) -> AsyncIterator[Any]:
+        if "+" in kind:
+            async with source.begin() as session:
+                yield session
+            await source.kw["bind"].dispose()
+            return
+        connection = await source()
+        async with connection.transaction():
+            yield connection
+        await connection.close()
+
+    async def main(log: eventlog.Log) -> None:
+        source: Any = partial(driver.AsyncConnection.connect if kind == "psycopg" else driver.connect, database.url)
+        if "+" in kind:
+            sqlalchemy = pytest.importorskip("sqlalchemy.ext.asyncio")
+            url = f"{kind}:{database.sqlalchemy_url.partition(':')[2]}"
+            source = sqlalchemy.async_sessionmaker(sqlalchemy.create_async_engine(url))
+        queue = log.queue("mails", timeout=0)
+
+        @queue.task
+        def send(name: str) -> str:
+            return name.upper()
+
+        outbox = log.outbox(source)
+        async with transaction(source) as open:
+            await outbox.aappend(open, "orders", "a", key="k", headers={"h": "1"})
+            await outbox.aextend(open, "orders", ["b", (None, "c", {"h": "2"})])
+            job = await outbox.aput(open, send.options(), "ann")
+            assert [record.topic for record in await outbox.apending(open)] == ["orders"] * 3 + ["mails"]
+            with pytest.raises(TypeError, match="aappend"):
+                outbox.append(open, "orders", "d")
+        await outbox.acatch_up(LONG)
+        assert [(record.text, record.headers.get("h")) for record in log.read("orders")] == [
+            ("a", b"1"), ("b", None), ("c", b"2")
+        ]  # fmt: skip
+        queue.run()
+        assert await job.wait() == "ANN"
+
+    with eventlog.memory() as log:
+        asyncio.run(main(log))
+
+
+def test_the_first_job_with_options_leaves_the_event_loop_running(
+    processes: Processes, directory: Path, tmp_path: Path
+) -> None:
+    pytest.importorskip("aiosqlite")
+    sqlalchemy = pytest.importorskip("sqlalchemy.ext.asyncio")
+    owner, database = processes.start_owner(), new_sqlite(tmp_path / "shop.db")
+
+    async def main(log: eventlog.Log) -> None:
+        engine = sqlalchemy.create_async_engine(f"sqlite+aiosqlite:///{database.url}")
+        outbox = log.outbox(engine, relay=False)
+        for name in ("aput", "put"):
+            task = log.queue(name).task(name="send")(lambda: None).options()
+            async with engine.begin() as connection:
+                owner.stop()  # creating the topic of the results now blocks
+                put = outbox.aput(connection, task) if name == "aput" else connection.run_sync(outbox.put, task)
+                putting = asyncio.ensure_future(put)
+                await asyncio.sleep(0.01)
+                assert not putting.done()
+                owner.send_signal(signal.SIGCONT)
+                await putting
+        await engine.dispose()
+
+    with eventlog.open(directory) as log:
+        asyncio.run(main(log))
+    assert database.sql("SELECT topic FROM eventlog_outbox") == [("aput",), ("put",)]
+
+
+def test_an_outbox_opens_while_its_database_is_down(database: Database) -> None:
+    is_down = True
+
+    def connect() -> Any:
+        missing = "/missing/shop.db" if database.is_sqlite else "postgresql:///shop?host=/missing"
+        return Database(missing)() if is_down else database()
+
+    with eventlog.memory() as log, log.outbox(connect) as outbox:
+        eventually(lambda: outbox.error)
+        is_down = False
+        append(database, outbox, "a")
+        assert texts(log) == ["a"]
+
+
+def test_a_host_that_only_inserts_leaves_the_table_to_another_log(directory: Path, database: Database) -> None:
+    with eventlog.open(directory.with_name("host")) as local, local.outbox(database, relay=False) as host:
+        with database.transaction() as connection:
+            host.append(connection, "orders", "a")
+        assert host.backlog().rows == 1 and local.health() == {}
+        with eventlog.open(directory) as log:
+            append(database, log.outbox(database), "b")
+            assert (texts(log), texts(local), host.error) == (["a", "b"], [], None)
+            with raises("WRONG_LOG") if database.is_sqlite else nullcontext():
+                host.catch_up(LONG)
+
+
+def test_a_log_in_memory_takes_no_rows_of_a_durable_log(directory: Path, database: Database) -> None:
+    with eventlog.open(directory) as log:
+        log.outbox(database).catch_up(LONG)
+    database.sql("INSERT INTO eventlog_outbox(topic, value) VALUES ('orders', 'real')")
+    with eventlog.memory() as log, log.outbox(database) as outbox, closing(database()) as connection:
+        with raises("WRONG_LOG", "adopt"):
+            outbox.catch_up(LONG)
+        outbox.append(connection, "orders", "of a test")
+        assert ([record.text for record in outbox.pending(connection)], log.topics()) == (["of a test"], [])
+    with eventlog.open(directory) as log:
+        log.outbox(database).catch_up(LONG)
+        assert texts(log) == ["real"]
+
+
+@pytest.mark.parametrize("closes", [True, False])
+def test_each_log_in_memory_gets_only_its_own_rows(database: Database, closes: bool) -> None:
+    with ExitStack() as logs:
+        for name in "abc":
+            log = logs.enter_context(eventlog.memory())
+            outbox = log.outbox(database)
+            append(database, outbox, name, name)
+            assert texts(log) == [name, name]
+            if closes:
+                with database.transaction() as connection:
+                    outbox.append(connection, "orders", "perhaps never relayed")
+                log.close()
+
+
+def test_pending_lists_only_the_open_transaction(database: Database) -> None:
+    with eventlog.memory() as log, closing(database()) as connection:
+        outbox = log.outbox(database, relay=False)
+        assert outbox.pending(connection) == []
+        database.sql("INSERT INTO eventlog_outbox(topic, value) VALUES ('orders', 'committed')")
+        outbox.append(connection, "orders", "a", key="k", headers={"h": "1"})
+        if not database.is_sqlite:
+            database.sql("INSERT INTO eventlog_outbox(topic, value) VALUES ('orders', 'committed later')")
+        for value, end in ("b", "RELEASE"), ("undone", "ROLLBACK TO"):
+            connection.execute("SAVEPOINT step")
+            outbox.append(connection, "orders", value)
+            connection.execute(f"{end} step")
+        first, second = outbox.pending(connection)
+        assert (first.topic, first.key, first.text, first.headers["h"], second.text) == ("orders", "k", "a", b"1", "b")
+        connection.rollback()
+        assert outbox.pending(connection) == []
+
+
+def test_an_outbox_opens_inside_the_transaction_of_a_rollback_fixture(tmp_path: Path) -> None:
+    database = new_sqlite(tmp_path / "shop.db")
+    for connect in database, cache(partial(sqlite3.connect, ":memory:")):
+        with closing(connect()) as connection:
+            connection.execute("BEGIN IMMEDIATE")
+            with eventlog.memory() as log, log.outbox(connect) as outbox:
+                outbox.append(connection, "orders", "a")
+                assert [record.text for record in outbox.pending(connection)] == ["a"]
+
+
+def test_an_sqlite_database_in_memory_is_relayed_by_catch_up() -> None:
+    with closing(sqlite3.connect(":memory:")) as connection:
+        for value in "ab":
+            with eventlog.memory() as log, log.outbox(lambda: connection) as outbox:
+                with connection:
+                    outbox.append(connection, "orders", value)
+                outbox.catch_up(LONG)
+                assert texts(log) == [value] and outbox.backlog().rows == 0
+
+
+@pytest.mark.parametrize("encoding", ["UTF-16le", "UTF-16be"])
+def test_text_from_a_utf16_database_is_stored_as_utf8(tmp_path: Path, encoding: str) -> None:
+    database = Database(str(tmp_path / "shop.db"))
+    with database.transaction() as connection:
+        connection.executescript(f"PRAGMA encoding = '{encoding}'; PRAGMA journal_mode = WAL")
+    with eventlog.memory() as log, log.outbox(database) as outbox:
+        database.sql(
+            """INSERT INTO eventlog_outbox(topic, key, value, headers) VALUES ('orders', 'ä', 5, '{"ö": "€"}')"""
+        )
+        append(database, outbox, "ü")
+        first, second = log.read("orders")
+    assert (first.key, first.text, first.headers["ö"].decode(), second.text) == ("ä", "5", "€", "ü")
+
+
+def test_a_table_may_have_another_name_and_schema(postgres: str) -> None:
+    database = new_postgres(postgres)
+    database.sql("CREATE SCHEMA shop")
+    for table in ("shop.box", "order"):
+        with eventlog.memory() as log:
+            append(database, log.outbox(database, table=table), table)
+            assert texts(log) == [table]
+    assert database.sql("SELECT name FROM shop.eventlog_owners") == [("box",)]
 
 
 def test_jobs_are_part_of_the_transaction(log: eventlog.Log, database: Database) -> None:
@@ -224,50 +403,6 @@ def test_jobs_are_part_of_the_transaction(log: eventlog.Log, database: Database)
     assert [name for name, _ in seen] == ["ann", "bob"] and seen[1][1] == bob.id
 
 
-def test_an_inbox_retries_errors_and_redrives_rejected_records(log: eventlog.Log, database: Database) -> None:
-    database.sql("CREATE TABLE invoices(item text)")
-    rejected, failures = {"b"}, ["c", "c"]
-
-    def bill(connection: Any, order: eventlog.Record) -> None:
-        connection.execute(f"INSERT INTO invoices VALUES ('{order.topic} {order.offset} {order.text}')")
-        if order.text in rejected:
-            raise eventlog.Reject("no such item")
-        if order.text in failures:
-            raise OSError(failures.pop())
-
-    with log.inbox("billing", "orders", database=database, apply=bill) as inbox:
-        log.topic("orders").extend(list("abcd"))
-        inbox.catch_up(LONG)
-        assert log.lag("billing") == 0 and texts(log, "billing.dead-letters") == ["b"]
-    rejected.clear()
-    with log.inbox("billing", "orders", database=database, apply=bill) as inbox:
-        assert inbox.redrive() == 1
-        inbox.catch_up(LONG)
-    assert [row[0] for row in database.sql("SELECT * FROM invoices")] == [
-        f"orders {'abcd'.index(item)} {item}" for item in "acdb"
-    ]
-    assert texts(log) == list("abcd")
-
-
-def test_an_inbox_reports_a_log_that_has_lost_applied_records(
-    directory: Path, tmp_path: Path, database: Database
-) -> None:
-    with (
-        eventlog.open(directory) as log,
-        log.inbox("billing", "orders", database=database, apply=lambda *_: 0) as inbox,
-    ):
-        log.topic("orders").append("a")
-        log.backup(tmp_path / "backup")
-        log.topic("orders").append("b")
-        inbox.catch_up(LONG)
-    shutil.rmtree(directory)
-    eventlog.restore(tmp_path / "backup", directory)
-    with eventlog.open(directory) as log:
-        log.topic("orders").extend(["c", "d"])
-        inbox = log.inbox("billing", "orders", database=database, apply=lambda *_: 0)
-        eventually(lambda: isinstance(inbox.error, eventlog.Error) and inbox.error.reason == "LOG_TRUNCATED")
-
-
 @pytest.mark.skipif(not os.path.exists("/proc/self/fd"), reason="needs fork and /proc")
 def test_a_forked_child_inherits_no_connection_and_takes_over(processes: Processes, tmp_path: Path) -> None:
     database = new_sqlite(tmp_path / "shop.db")
@@ -298,37 +433,3 @@ def test_a_forked_child_inherits_no_connection_and_takes_over(processes: Process
 def test_the_module_loads_no_database_library(processes: Processes) -> None:
     _, maps = processes.start("print(open('/proc/self/maps').read())").finish()
     assert "_core." in maps and "sqlite" not in maps and "libpq" not in maps
-
-
-@pytest.mark.parametrize("kind", ["connection", "engine", "autocommit"])
-@pytest.mark.parametrize("call", ["commit", "rollback"])
-def test_apply_cannot_end_the_transaction_of_an_inbox(database: Database, kind: str, call: str) -> None:
-    sqlalchemy = pytest.importorskip("sqlalchemy")
-    database.sql("CREATE TABLE invoices(item text)")
-    options = {"isolation_level": "AUTOCOMMIT"} if kind == "autocommit" else {}
-    engine, failures = sqlalchemy.create_engine(database.sqlalchemy_url, **options), ["c"]
-
-    def bill(transaction: Any, order: eventlog.Record) -> None:
-        insert = f"INSERT INTO invoices VALUES ('{order.text}')"
-        transaction.execute(insert if kind == "connection" else sqlalchemy.text(insert))
-        if order.text == "b" and failures:
-            with suppress(Exception):
-                getattr(transaction, call)()
-        if order.text in failures:
-            raise OSError(failures.pop())
-        if call == "rollback" and order.text == "b":
-            failures.clear()
-
-    with eventlog.memory() as log:
-        log.topic("orders").extend(list("abcd"))
-        log.inbox("billing", "orders", database=database if kind == "connection" else engine, apply=bill).catch_up(LONG)
-        assert engine.pool.checkedin() == 0  # a forked child would inherit that connection
-    assert database.sql("SELECT * FROM invoices") == [(item,) for item in "abcd"]
-
-
-def test_an_inbox_that_fails_on_its_first_record_has_a_lag(tmp_path: Path) -> None:
-    with eventlog.memory() as log:
-        log.topic("orders").extend(list("abc"))
-        inbox = log.inbox("billing", "orders", database=new_sqlite(tmp_path / "shop.db"), apply=lambda *_: 1 / 0)
-        eventually(lambda: isinstance(inbox.error, ZeroDivisionError))
-        assert log.lag("billing") == 3

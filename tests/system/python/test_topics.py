@@ -35,6 +35,24 @@ def test_any_buffer_is_a_value(log: Log) -> None:
     assert [record.value for record in log.read("t")] == [b"a\0b", b"c", b"de", b"\1\0"]
 
 
+def test_extend_takes_headers_for_all_records_and_for_each(log: Log) -> None:
+    topic = log.topic("t")
+    topic.extend(["a", ("k", "b", {"day": "2", "own": b"\xff"}), (None, "c", None)], headers=[("day", "1")])
+    topic.extend([("k", eventlog.DELETE, [("own", "")]), "e"])
+    assert [(record.key, record.text, record.headers) for record in log.read("t")] == [
+        ("", "a", {"day": b"1"}),
+        ("k", "b", {"day": b"2", "own": b"\xff"}),
+        ("", "c", {"day": b"1"}),
+        ("k", "", {"own": b""}),
+        ("", "e", {}),
+    ]
+    for headers in (None, {"day": "1"}):
+        with pytest.raises(ValueError, match="pair of key and value"):
+            topic.extend([("k", "v", {}, 1)], headers=headers)  # type: ignore[list-item]
+    large = {"large": bytes(500_000)}
+    assert len(log.topic("large", durability="process").extend([""] * 40, headers=large)) == 40
+
+
 def test_non_utf8_key_round_trips(log: Log) -> None:
     users = log.topic("users", key_index=True)
     users.append(b"\xfe", key=b"\xff\0")

@@ -231,6 +231,7 @@ class BackendTest(TestCase):
             ({"time_limit": -1}, "OPTIONS: time_limit must be"),
             ({"imports": ["missing"]}, "OPTIONS: No module named 'missing'"),
             ({"directory": __file__}, "OPTIONS: .* is not a directory"),
+            ({"relay": False}, "must be True, or False together with 'database'"),
             ({"keep": "1d"}, "OPTIONS: keep must be a timedelta"),
             ({"tasks": {"shop.tasks.note": {"cron": "61 * * * *"}}}, "shop.tasks.note: .*bad minute"),
             ({"tasks": {"shop.tasks.add": {"every": 60}}}, "shop.tasks.add: a scheduled task receives no arguments"),
