@@ -33,8 +33,9 @@ class ConnectorRunner;
 // What the log knows about a connector, with which a task checks that its table belongs to this
 // log.
 struct TaskContext {
-  std::string name = {};     // ConnectorOptions::name
-  std::string lineage = {};  // see LineageOf
+  std::string name = {};  // ConnectorOptions::name
+  // See LineageOf. Empty if a read-only replica lacks it; a task with a Kind waits for it instead.
+  std::string lineage = {};
   // Whether the log stores a position past the start, so the connector has made progress before.
   bool has_position = false;
   // Whether AdoptTable was called. The request ends when Start or Open has succeeded.

@@ -107,7 +107,11 @@ absl::Status ConnectorRunner::OpenAndMove(absl::Duration wait, MoveResult* moved
 
 absl::Status ConnectorRunner::Open() {
   TaskContext context = {.name = name_};
-  EVENTLOG_ASSIGN_OR_RETURN(context.lineage, LineageOf(*log_));
+  const absl::StatusOr<std::string> lineage = LineageOf(*log_);
+  // A read-only replica may never receive it, which must not stop a sink such as a mirror.
+  const bool needs_lineage = !task_->Kind().empty() || !log_.is_read_only();
+  if (needs_lineage) EVENTLOG_RETURN_IF_ERROR(lineage);
+  context.lineage = lineage.value_or("");
   EVENTLOG_ASSIGN_OR_RETURN(context.is_adopting, IsAdopting(*log_, name_));
   EVENTLOG_ASSIGN_OR_RETURN(context.offsets, log_->CommittedOffsets(name_));
   std::erase_if(context.offsets,

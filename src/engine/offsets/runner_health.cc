@@ -1,7 +1,9 @@
 #include "engine/offsets/runner_health.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -106,23 +108,36 @@ bool HasRunner(Engine* engine, const CommittedOffset& note, RunnerState state) {
   return !holder.ok() || holder->has_value();
 }
 
-// Counts the partitions in which the group has an offset, and those of the topics that it holds.
-int64_t LagOfRunner(Engine* engine, const Holds& holds, const std::string& group) {
-  int64_t lag = 0;
+// Returns the names of the topics that each group holds.
+std::map<std::string, std::set<std::string>> HeldTopicsByGroup(Engine* engine) {
+  std::map<std::string, std::set<std::string>> held;
+  const Holds holds(engine->offsets(), engine->shares());
   const TopicConfig without_named_groups;
-  for (const auto& [name, topic] : engine->topics().all()) {
-    if (IsReservedTopic(name)) continue;
-    const std::vector<Holder> holders = holds.Of({name, topic->id(), &without_named_groups});
-    const bool is_held = std::any_of(holders.begin(), holders.end(),
-                                     [&](const Holder& holder) { return holder.group == group; });
-    int32_t number = 0;
-    for (const auto& partition : topic->partitions()) {
-      const auto committed = engine->offsets()->Committed({group, name, number++});
-      if (!committed.has_value() && !is_held) continue;
-      const Watermarks ends = partition->watermarks();
-      const int64_t next = std::max(committed ? committed->offset : 0, ends.log_start_offset);
-      lag += std::max<int64_t>(ends.high_watermark - next, 0);
+  for (const std::string& topic : engine->topics().Names()) {
+    for (const Holder& holder : holds.Of({topic, 0, &without_named_groups})) {
+      held[holder.group].insert(topic);
     }
+  }
+  return held;
+}
+
+// Counts the partitions in which the group has an offset, and all those of the topics in `held`.
+int64_t LagOfRunner(Engine* engine, const std::string& group, const std::set<std::string>& held) {
+  std::map<TopicPartition, int64_t> next;
+  for (const std::string& name : held) {
+    const auto topic = engine->topics().Find(name);
+    const auto partitions = topic.ok() ? static_cast<int32_t>((*topic)->partitions().size()) : 0;
+    for (int32_t number = 0; number < partitions; ++number) next[{name, number}] = 0;
+  }
+  for (const TopicPartitionOffset& committed : engine->offsets()->Committed(group)) {
+    next[{committed.topic, committed.partition}] = committed.offset;
+  }
+  int64_t lag = 0;
+  for (const auto& [name, offset] : next) {
+    const auto topic = engine->topics().Find(name.topic);
+    if (!topic.ok() || !(*topic)->FindPartition(name.partition).ok()) continue;
+    const Watermarks ends = (*topic)->partition(name.partition)->watermarks();
+    lag += std::max<int64_t>(ends.high_watermark - std::max(offset, ends.log_start_offset), 0);
   }
   return lag;
 }
@@ -174,16 +189,17 @@ void MarkLostRunners(Engine* engine) {
 
 absl::StatusOr<std::vector<RunnerHealth>> LoadHealth(Engine* engine) {
   std::vector<RunnerHealth> all;
-  const Holds holds(engine->offsets(), engine->shares());
+  std::map<std::string, std::set<std::string>> held;
   const absl::Status writable =
       engine->Mutate([](auto& mutations) { return mutations.CheckWritable(); });
   for (const CommittedOffset& note : engine->offsets()->Notes()) {
     if (note.key.topic != kHealthNote) continue;
     EVENTLOG_ASSIGN_OR_RETURN(HealthNote stored, DecodeHealthNote(note.value.metadata));
     const bool has_runner = HasRunner(engine, note, stored.report.state);
+    if (all.empty()) held = HeldTopicsByGroup(engine);
     stored.report.name = note.key.group;
     all.push_back({std::move(stored.report), absl::FromUnixMillis(stored.since_ms),
-                   LagOfRunner(engine, holds, note.key.group)});
+                   LagOfRunner(engine, note.key.group, held[note.key.group])});
     Judge(has_runner, writable, &all.back());
   }
   return all;
