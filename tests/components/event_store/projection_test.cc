@@ -3,10 +3,14 @@
 
 #include <atomic>
 
+#include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
 #include "components/event_store/stores.h"
 #include "eventlog/dead_letter.h"
+#include "eventlog/internal/view_notes.h"
 #include "eventlog/testing/manual_clock.h"
+#include "fmt/format.h"
+#include "support/golden.h"
 
 namespace eventlog::test {
 namespace {
@@ -112,6 +116,67 @@ TEST_CASE_METHOD(CopyingView, "a projection stops at an erasure unless it handle
   CHECK(Read() == Texts{"a", "-other"});
 }
 
+TEST_CASE_METHOD(CopyingView, "a view in a topic has a query, a version and rebuilds") {
+  open.Add("s", "a");
+  open.Add("t", "b");
+  ProjectionOptions options = Options();
+  options.query = {{.stream = "s"}};
+  Must(Must(Projection::Start(open.store, options)).CatchUp(kPatience));
+  options.query.push_back({.stream = "s", .types = {"Note"}});  // selects the same events
+  Must(Must(Projection::Start(open.store, options)).CatchUp(kPatience));
+  options.query = {};
+  CHECK(ReasonOf(Projection::Start(open.store, options).status()) == ErrorReason::kConfigMismatch);
+  options.version = 2;
+  CHECK(ReasonOf(Projection::Start(open.store, options).status()) == ErrorReason::kInvalidOption);
+  options.reset = [this](WriteBatch& batch) {
+    batch.Append(view, {.value = "reset"});
+    return absl::OkStatus();
+  };
+  Projection projection = Must(Projection::Start(open.store, options));
+  Must(projection.CatchUp(kPatience));
+  Must(open.store.RebuildView("copy"));
+  Must(projection.CatchUp(kPatience));
+  CHECK(Read() == Texts{"a", "reset", "a", "b", "reset", "a", "b"});
+  projection.Close();
+  Must(open.store.DropView("copy", nullptr));
+  CHECK(Must(open.store.ListSubscriptions()).empty());
+}
+
+TEST_CASE_METHOD(CopyingView, "the notes of a view match their golden file") {
+  ProjectionOptions options = Options();
+  options.query = {{.stream = "a b", .tags = {"x&y|\xff%"}, .types = {"B", "A"}},
+                   {.tags = {"t=1"}}};
+  options.version = 7;
+  options.reset = [](WriteBatch& /*batch*/) { return absl::OkStatus(); };
+  for (int start = 0; start < 2; ++start) Must(Projection::Start(open.store, options)).Close();
+  Must(open.store.RebuildView("copy"));
+  std::string text;
+  for (const auto& [key, note] : Must(internal::ReadViewNotes(open.log, "events", "copy"))) {
+    text += fmt::format("{}\t{}\t{}\n", key, note.number, note.text);
+  }
+  absl::StrReplaceAll({{Must(open.log.DescribeTopic("events")).topic_id, "ID"}}, &text);
+  CHECK(text == Golden("view_notes", text));
+}
+
+TEST_CASE("a rejected event costs other events no call unless it has added to the batch") {
+  OpenStore open;
+  Must(open.store.Append(std::vector<NewEvent>(100, {.type = "T"})));
+  const Topic topic = Must(open.log.OpenTopic("view"));
+  const bool adds = GENERATE(false, true);
+  int calls = 0;
+  const auto apply = [&](const EventView& event, WriteBatch& batch) {
+    ++calls;
+    if (adds) batch.Append(topic, {.value = "x"});
+    return event.position() % 2 == 0 ? absl::OkStatus() : absl::InvalidArgumentError("odd");
+  };
+  Projection projection =
+      Must(Projection::Start(open.store, {.apply = apply, .on_rejection = OnRejection::kSkip}));
+  Must(projection.CatchUp(kPatience));
+  CHECK(calls == (adds ? 150 : 100));
+  CHECK(projection.Describe().skipped == 50);
+  CHECK(Must(topic.GetWatermarks(0)).log_end_offset == (adds ? 50 : 0));
+}
+
 TEST_CASE("WaitFor waits for a projection in real time, and never advances a manual clock") {
   ManualClock clock;
   const OpenStore open({.memory = true, .clock = &clock});
@@ -126,7 +191,8 @@ TEST_CASE("WaitFor waits for a projection in real time, and never advances a man
   CHECK(clock.Now() == start);
 }
 
-// Every third commit fails, in turn before and after it takes effect.
+// It has only the required methods. Every third commit fails, in turn before and after it takes
+// effect.
 struct UnreliableDatabase final : ViewDatabase {
   absl::StatusOr<int64_t> Begin(std::string_view /*name*/) override {
     pending = text;
@@ -165,6 +231,9 @@ TEST_CASE("the checkpoint in a view's database decides where a projection contin
   CHECK(database->text == letters);
   Must(open.store.WaitFor("view", 15, absl::ZeroDuration()));
   database->text = "abc", database->stored = 2;  // the database is restored
+  Must(run());
+  CHECK(database->text == letters);
+  database->text = "", database->stored = kStartPosition;  // the view is emptied
   Must(run());
   CHECK(database->text == letters);
   database->stored = 99;

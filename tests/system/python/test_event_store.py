@@ -372,26 +372,6 @@ def test_a_view_is_rolled_back_with_its_checkpoint_and_detects_a_restore(directo
         assert (error.value.reason, error.value.offset) == ("LOG_TRUNCATED", 1)
 
 
-def test_a_projection_retries_errors_and_skips_rejections(store: eventlog.EventStore, database: Database) -> None:
-    failures = [OSError("later")] * 2
-
-    def apply(connection, e):
-        connection.execute(f"INSERT INTO moves VALUES ({e.data.cents})")
-        if e.data.cents == 2 and failures:
-            raise failures.pop()
-        if e.data.cents == 3:
-            raise eventlog.Reject("never")
-
-    database.sql("CREATE TABLE moves(cents int)")
-    for amount in range(5):
-        store.append(Withdrawn(amount))
-    with store.projection("moves", Withdrawn, database=database, apply=apply) as projection:
-        projection.catch_up(LONG)
-        store.erase(stream="other")
-        eventually(lambda: "pass erase=" in str(projection.error))
-    assert database.sql("SELECT cents FROM moves ORDER BY 1") == [(0,), (1,), (2,), (4,)]
-
-
 def insert(connection, e):
     connection.execute(f"INSERT INTO moves VALUES ({e.data.cents})")
 

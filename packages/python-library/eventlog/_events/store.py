@@ -271,7 +271,7 @@ class EventStore:
     ) -> Projection: ...  # fmt: skip
     @overload
     def projection(
-        self, name: str, *types: Selector, apply: _Apply[object] = ..., apply_page: _ApplyPage[object] = ...,
+        self, name: str, *types: type[A] | str | Filter, apply: _Apply[A] = ..., apply_page: _ApplyPage[A] = ...,
         **options: Unpack[_ViewOptions],
     ) -> Projection: ...  # fmt: skip
     def projection(
