@@ -121,7 +121,7 @@ def test_a_handler_that_is_misused_stores_nothing(store: eventlog.EventStore) ->
         (lambda: store.execute(interrupted), KeyboardInterrupt, None),
         (lambda: store.execute(lambda tx: store.version("a")), eventlog.Error, "tx.read"),
         (lambda: store.append({"cents": 1}), TypeError, "@eventlog.event"),
-        (lambda: store.append(Withdrawn(1), tags="ann"), TypeError, "list of str"),
+        (lambda: store.append(Withdrawn(1), tags="ann"), TypeError, "list of str"),  # type: ignore[arg-type]
         (lambda: store.append(Withdrawn(1), metadata={"n": 1}), TypeError, "a str"),  # type: ignore[dict-item]
         (lambda: list(store.read(stream="")), ValueError, "empty"),
         (lambda: store.read(Withdrawn, stream=None), TypeError, "omit it"),  # type: ignore[call-overload]

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 import eventlog
-from databases import Database, new_postgres, pooler
+from databases import Database, new_postgres, pgbouncer
 from processes import LONG, eventually, raises
 
 
@@ -162,7 +162,7 @@ def test_views_of_two_logs_use_their_own_schemas_without_rights_on_public(postgr
 def test_a_view_is_rebuilt_through_a_pooler(store, postgres: str) -> None:
     database = new_postgres(postgres)
     database.sql("CREATE TABLE moves(cents int)")
-    with pooler(database) as pooled, store.projection("moves", database=pooled, apply=insert, reset=empty) as view:
+    with pgbouncer(database) as pooled, store.projection("moves", database=pooled, apply=insert, reset=empty) as view:
         for cents in range(8):
             store.append(Moved(cents))
             view.catch_up(LONG)

@@ -17,13 +17,13 @@ A = TypeVar("A")
 if TYPE_CHECKING:
     from typing_extensions import TypeVar as _Optional
 
-    B = _Optional("B", default=Never)
-    C = _Optional("C", default=Never)
-    D = _Optional("D", default=Never)
-    E = _Optional("E", default=Never)
-    F = _Optional("F", default=Never)
-    G = _Optional("G", default=Never)
-    H = _Optional("H", default=Never)
+    B = _Optional("B", bound=Any, default=Never)
+    C = _Optional("C", bound=Any, default=Never)
+    D = _Optional("D", bound=Any, default=Never)
+    E = _Optional("E", bound=Any, default=Never)
+    F = _Optional("F", bound=Any, default=Never)
+    G = _Optional("G", bound=Any, default=Never)
+    H = _Optional("H", bound=Any, default=Never)
     Tagged = _Optional("Tagged", bound=Any, default=Any, contravariant=True)  # the parameter of a `tags` function
 else:
     Tagged = TypeVar("Tagged", contravariant=True)
