@@ -9,7 +9,6 @@ from datetime import UTC, datetime
 from typing import Any
 
 import pytest
-import pytest_asyncio
 from sqlalchemy import Engine, StaticPool, create_engine, text
 from sqlalchemy.ext.asyncio import AsyncEngine, AsyncSession, create_async_engine
 from sqlalchemy.orm import Session
@@ -52,7 +51,12 @@ def engine() -> Iterator[Engine]:
     yield from with_empty_invoices(create_engine(URL))
 
 
-@pytest_asyncio.fixture(params=["lasting", "in memory"])
+@pytest.fixture
+def anyio_backend() -> str:
+    return "asyncio"
+
+
+@pytest.fixture(params=["lasting", "in memory"])
 async def async_engine(request: pytest.FixtureRequest, engine: Engine) -> AsyncIterator[AsyncEngine]:
     url = URL.replace("+psycopg", "+asyncpg").replace("sqlite:", "sqlite+aiosqlite:")
     created = create_async_engine(url if request.param == "lasting" else "sqlite+aiosqlite://")
@@ -92,7 +96,7 @@ def test_committing_and_reading_the_topic(log: eventlog.Log, engine: Engine) -> 
     assert [order.text for order in log.read("orders")] == ["lamp"]
 
 
-@pytest.mark.asyncio
+@pytest.mark.anyio
 async def test_async_tasks_share_the_engine(log: eventlog.Log, async_engine: AsyncEngine) -> None:
     outbox, mails = log.outbox(async_engine), log.queue("mails")
 

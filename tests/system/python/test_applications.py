@@ -15,7 +15,7 @@ from processes import LONG, Processes
 def test_the_tests_of_an_application_pass_twice_on_one_database(
     processes: Processes, database: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    for module in ["pytest_asyncio", "sqlalchemy", "aiosqlite", "asyncpg"]:
+    for module in ["anyio", "sqlalchemy", "aiosqlite", "asyncpg"]:
         pytest.importorskip(module)
     monkeypatch.setenv("SHOP_URL", database.sqlalchemy_url)
     command = [sys.executable, "-m", "pytest", "-q", str(Path(__file__).with_name("application_patterns.py"))]
