@@ -91,7 +91,7 @@ absl::Status SinkTransfer::SeekToStoredOffsets() {
     EVENTLOG_RETURN_IF_ERROR(
         SeekPartition(partition, stored_offset == kept.end() ? nullptr : &stored_offset->second));
   }
-  return absl::OkStatus();
+  return task_->Kind() == "inbox" ? CommitDurable() : absl::OkStatus();
 }
 
 void SinkTransfer::LoadMetadata(const OffsetMap& kept) {
@@ -114,7 +114,12 @@ absl::Status SinkTransfer::SeekPartition(const TopicPartition& partition,
     if (known != stored_ids_.end() && known->second != id) {
       return TopicRecreatedError(partition.topic, location());
     }
-    return reader_.Seek(partition, OffsetSpec::Earliest());
+    EVENTLOG_RETURN_IF_ERROR(reader_.Seek(partition, OffsetSpec::Earliest()));
+    if (task_->Kind() == "inbox") {  // so that the group has a lag even if the first record fails
+      EVENTLOG_ASSIGN_OR_RETURN(const int64_t start, reader_.Position(partition));
+      put_[partition] = {partition.topic, partition.partition, start, -1, id};
+    }
+    return absl::OkStatus();
   }
   EVENTLOG_RETURN_IF_ERROR(SeekToStoredOffset(&reader_, *kept, id, location()));
   TopicPartitionOffset& stored_offset = put_[partition];

@@ -63,11 +63,19 @@ async def resolve(result: Any) -> Any:
     return await result if inspect.isawaitable(result) else result
 
 
+@pytest.fixture(scope="module")
+def reused_postgres(postgres: str) -> Database:
+    return new_postgres(postgres)
+
+
 @pytest.fixture
 def new_client(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., Client]:
     def new(kind: str, **options: Any) -> Client:
-        is_sqlite = kind.startswith("sqlite")
-        database = new_sqlite(tmp_path / "shop.db") if is_sqlite else new_postgres(request.getfixturevalue("postgres"))
+        if kind.startswith("sqlite"):
+            database = new_sqlite(tmp_path / "shop.db")
+        else:
+            database = request.getfixturevalue("reused_postgres")
+            database.sql("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
         database.sql("CREATE TABLE invoices(item text)")
         return Client(kind, database, **options)
 
@@ -274,7 +282,7 @@ def test_a_standby_has_the_error_of_the_active_inbox(directory: Path, tmp_path: 
 
 def test_a_pooler_keeps_no_state_of_an_inbox(shop: eventlog.Log, new_client: Callable[..., Client]) -> None:
     client = new_client("psycopg2")
-    state = "SELECT name FROM pg_settings WHERE source = 'session' UNION SELECT name FROM pg_cursors WHERE name <> ''"
+    state = "SELECT name, setting FROM pg_settings UNION ALL SELECT name, '' FROM pg_cursors WHERE name <> ''"
     with pgbouncer(client.database) as pooled:
         before = pooled.sql(state)
         shop.inbox("billing", "orders", database=Client("psycopg2", pooled).argument, apply=client.bill).catch_up(LONG)
