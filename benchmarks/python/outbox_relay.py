@@ -22,8 +22,7 @@ from typing import Any
 import eventlog
 
 COMMITS = 100
-BULK_RECORDS = 2000
-BULK_TURNS = 30
+PAIRS = [(f"order-{number}", "x" * 100) for number in range(2000)]
 
 
 def connect(url: str) -> Any:
@@ -104,30 +103,33 @@ def cpu_seconds() -> float:
     return time.process_time() + ticks / os.sysconf("SC_CLK_TCK")
 
 
+def insert_by_hand(outbox: eventlog.Outbox, connection: Any) -> None:
+    if isinstance(connection, sqlite3.Connection):
+        connection.executemany("INSERT INTO eventlog_outbox(topic, key, value) VALUES ('orders', ?, ?)", PAIRS)
+        return
+    rows = "SELECT 'orders', * FROM unnest(%s::text[], %s::text[])"
+    columns = [list(column) for column in zip(*PAIRS, strict=True)]
+    connection.execute(f"INSERT INTO eventlog_outbox(topic, key, value) {rows}", columns)
+
+
+def extend(outbox: eventlog.Outbox, connection: Any) -> None:
+    outbox.extend(connection, "orders", PAIRS)
+
+
+def append_each(outbox: eventlog.Outbox, connection: Any) -> None:
+    for key, value in PAIRS:
+        outbox.append(connection, "orders", value, key=key)
+
+
 def measure_bulk(folder: Path, url: str) -> str:
     """Each transaction is followed by `catch_up`, with the relay in this process."""
-    pairs = [(f"order-{number}", "x" * 100) for number in range(BULK_RECORDS)]
-
-    def by_hand() -> None:
-        if url.startswith("postgres"):
-            rows = "SELECT 'orders', * FROM unnest(%s::text[], %s::text[])"
-            columns = [list(column) for column in zip(*pairs, strict=True)]
-            connection.execute(f"INSERT INTO eventlog_outbox(topic, key, value) {rows}", columns)
-        else:
-            connection.executemany("INSERT INTO eventlog_outbox(topic, key, value) VALUES ('orders', ?, ?)", pairs)
-
-    def append_each() -> None:
-        for key, value in pairs:
-            outbox.append(connection, "orders", value, key=key)
-
-    ways = {"SQL": by_hand, "extend": lambda: outbox.extend(connection, "orders", pairs), "append": append_each}
     results = []
     with eventlog.open(folder / "log") as log, closing(connect(url)) as connection:
         outbox = log.outbox(lambda: connect(url))
-        for name, way in ways.items():
-            turns, start = BULK_TURNS // 10 if way is append_each else BULK_TURNS, cpu_seconds()
+        for name, way, turns in ("SQL", insert_by_hand, 50), ("extend", extend, 50), ("append", append_each, 5):
+            start = cpu_seconds()
             for _ in range(turns):
-                way()
+                way(outbox, connection)
                 connection.commit()
                 outbox.catch_up()
             results.append(f"{name} {1000 * (cpu_seconds() - start) / turns:.0f} ms")
@@ -158,9 +160,7 @@ def main() -> None:
             with empty_outbox(postgres) as (folder, url):
                 print(f"{kind}, relay in {language}: {measure(cli, folder, url, options.rows)}", flush=True)
         with empty_outbox(postgres) as (folder, url):
-            print(
-                f"{kind}, CPU time for {BULK_RECORDS} records and their relay: {measure_bulk(folder, url)}", flush=True
-            )
+            print(f"{kind}, CPU time for {len(PAIRS)} records and their relay: {measure_bulk(folder, url)}", flush=True)
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager, suppress
+from contextlib import ExitStack, closing, contextmanager, suppress
 from pathlib import Path
 from urllib.parse import parse_qsl, quote, urlsplit
 
@@ -418,12 +418,12 @@ def test_a_relay_works_through_a_pooler_and_changes_none_of_its_sessions(postgre
                 busy.execute("SELECT 1")  # so the relay finds another session than before
                 shop.relay(values)
         [(count,)] = pooled.sql(f"SELECT count(*) FROM pg_stat_activity WHERE datname = '{name}'")
-        sessions = [pooled() for _ in range(count)]
-        for session in sessions:
-            assert session.execute("SELECT name FROM pg_settings WHERE source = 'session'").fetchall() == []
-            assert session.execute("SELECT pg_listening_channels()").fetchall() == []
-        for session in sessions:
-            session.close()
+        with ExitStack() as sessions:
+            for session in (sessions.enter_context(pooled()) for _ in range(count)):
+                changed = session.execute("SELECT name FROM pg_settings WHERE source = 'session'").fetchall()
+                assert {*changed} <= {("application_name",), ("transaction_isolation",)}  # the pooler resets the first
+                assert session.execute("SHOW transaction_isolation").fetchall() == [("serializable",)]
+                assert session.execute("SELECT pg_listening_channels()").fetchall() == []
         assert pooled.sql("SELECT 1 FROM pg_locks WHERE locktype = 'advisory'") == []
 
 

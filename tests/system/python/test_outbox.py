@@ -361,12 +361,12 @@ def test_text_from_a_utf16_database_is_stored_as_utf8(tmp_path: Path, encoding: 
 
 def test_a_table_may_have_another_name_and_schema(postgres: str) -> None:
     database = new_postgres(postgres)
-    database.sql("CREATE SCHEMA shop")
-    for table in ("shop.box", "order"):
+    database.sql("CREATE SCHEMA sales")
+    for table in ("sales.box", "order"):
         with eventlog.memory() as log:
             append(database, log.outbox(database, table=table), table)
             assert texts(log) == [table]
-    assert database.sql("SELECT name FROM shop.eventlog_owners") == [("box",)]
+    assert database.sql("SELECT name FROM sales.eventlog_owners") == [("box",)]
 
 
 def test_jobs_are_part_of_the_transaction(log: eventlog.Log, database: Database) -> None:

@@ -62,15 +62,12 @@ class PostgresTable:
         self.must_prepare = True
 
     def prepare(self, *, relays: bool) -> None:
-        """Finds the table. It is not created again if a log has used it, because that would hide its loss."""
-        with closing(self._driver.connect()) as link, link.transaction():
-            table = self._locate(link)
-            if not table.exists(link) and not stored_position(self._log, self._name):
-                row = ClaimRow(link, table, "outbox", table.name)
-                row.lock()
-                if not table.exists(link) and ((claim := row.read()) is None or is_in_memory(claim.owner)):
-                    create_table(link, table)
-        self.must_prepare = False
+        with closing(self._driver.connect()) as link:
+            with link.transaction():
+                self._create(link, self._locate(link))
+            self.must_prepare = False
+            if relays and self._log.is_in_memory:  # the log of an earlier test may still be relaying
+                self.open_reader(link, stored_position(self._log, self._name), adopts=False)
 
     def open_reader(self, link: Link, position: str, *, adopts: bool) -> PostgresReader:
         with link.transaction():
@@ -120,6 +117,14 @@ class PostgresTable:
         with link.transaction():
             [(rows, millis)] = link.execute(f"SELECT count(*), min({MILLIS}) FROM {self._locate(link)}")
         return rows, millis
+
+    def _create(self, link: Link, table: TableName) -> None:
+        """A table is not created again if a durable log has used it, because that would hide its loss."""
+        if not table.exists(link) and not stored_position(self._log, self._name):
+            row = ClaimRow(link, table, "outbox", table.name)
+            row.lock()
+            if not table.exists(link) and ((claim := row.read()) is None or is_in_memory(claim.owner)):
+                create_table(link, table)
 
     def _locate(self, link: Link) -> TableName:
         table = self._given
