@@ -73,7 +73,10 @@ _LOCK = """SELECT set_config('lock_timeout', '10s', true),
 _NOTE_LAST_ROW = """UPDATE {claims}
     SET detail = coalesce((SELECT id || ' ' || token FROM {table} ORDER BY id DESC LIMIT 1), '')
     WHERE kind = 'outbox' AND name = :name AND owner = :owner"""
-_DISCARD = "DELETE FROM {table} WHERE id <= (SELECT id FROM {table} WHERE id || ' ' || token = :last_row)"
+
+# A durable log keeps the rows that were added after the log in memory had stopped.
+_DISCARD = """DELETE FROM {table}
+    WHERE CAST(:all AS bool) OR id <= (SELECT id FROM {table} WHERE id || ' ' || token = :last_row)"""
 
 
 def count_batches(link: Link, table: TableName) -> int:
@@ -106,12 +109,13 @@ class PostgresReader:
         self._last_activity = monotonic()
         self._fast_polls_end = -math.inf
 
-    def open(self, position: str, *, adopts: bool) -> None:
+    def open(self, position: str, *, adopts: bool, is_first: bool) -> None:
+        """`is_first`: the application has appended nothing through this log yet."""
         if position and not re.fullmatch(r"\d+ \S+ \S+", position):
             raise Error("the stored position belongs to another kind of source: choose a new name")
         with self._link.transaction():
             self._lock()
-            self._claim_table(position, adopts)
+            self._claim_table(position, adopts, is_first)
             [(prepared,)] = self._link.execute("SELECT current_setting('max_prepared_transactions')")
         self._is_listening = prepared == "0" and self._link.listen("eventlog_outbox")
 
@@ -155,7 +159,7 @@ class PostgresReader:
     def _lock(self) -> None:
         self._link.execute(_LOCK, name=f"outbox {self._table}")
 
-    def _claim_table(self, position: str, adopts: bool) -> None:
+    def _claim_table(self, position: str, adopts: bool, is_first: bool) -> None:
         """Creates the table if necessary, and resumes after the log's position."""
         row, in_log = ClaimRow(self._link, self._table, "outbox", self._table.name), int(position.split(" ")[0] or 0)
         row.lock()
@@ -167,7 +171,8 @@ class PostgresReader:
             create_table(self._link, self._table)
         self._has_fast_layout = self._inspect()
         if action is Action.DISCARD and previous is not None:
-            self._link.execute(_DISCARD.format(table=self._table), last_row=previous.detail)
+            discards_all = is_first and is_in_memory(self._owner)
+            self._link.execute(_DISCARD.format(table=self._table), all=discards_all, last_row=previous.detail)
         elif position:
             if not adopts:
                 self._compare(in_log)

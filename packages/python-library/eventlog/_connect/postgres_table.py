@@ -67,13 +67,13 @@ class PostgresTable:
                 self._create(link, self._locate(link))
             self.must_prepare = False
             if relays and self._log.is_in_memory:  # the log of an earlier test may still be relaying
-                self.open_reader(link, stored_position(self._log, self._name), adopts=False)
+                self.open_reader(link, stored_position(self._log, self._name), adopts=False, is_first=True)
 
-    def open_reader(self, link: Link, position: str, *, adopts: bool) -> PostgresReader:
+    def open_reader(self, link: Link, position: str, *, adopts: bool, is_first: bool = False) -> PostgresReader:
         with link.transaction():
             table = self._locate(link)
         reader = PostgresReader(link, table, self._name, self._claim, self._log.native.lineage())
-        reader.open(position, adopts=adopts)
+        reader.open(position, adopts=adopts, is_first=is_first)
         self.must_prepare = False
         return reader
 

@@ -29,6 +29,7 @@ _DELETE = """DELETE FROM eventlog_outbox WHERE id IN (SELECT id FROM eventlog_ou
         WHERE id = :id AND token = :token AND kind = 'outbox' AND name = 'eventlog_outbox' AND owner = :owner)
     ORDER BY id LIMIT :limit)"""
 
+# A durable log keeps the rows that were added after the log in memory had stopped.
 _DISCARD = """DELETE FROM eventlog_outbox
     WHERE :all OR id <= (SELECT id FROM eventlog_outbox WHERE id || ' ' || lower(hex(token)) = :last_row)"""
 
@@ -148,9 +149,7 @@ class SqliteTable:
             action = self._claim.take(row, owner, found, knows_position=knows_position, adopts=adopts)
             link.execute(read_schema("sqlite_outbox"))
             if action is Action.DISCARD and previous is not None:
-                # A log that was never closed has not noted its last row. Only another log in memory then discards rows.
-                discards_all = is_first and not previous.detail and is_in_memory(owner)
-                link.execute(_DISCARD, all=discards_all, last_row=previous.detail)
+                link.execute(_DISCARD, all=is_first and is_in_memory(owner), last_row=previous.detail)
         if link.is_open():
             self._waits_for_commit_until = monotonic() + 0.5
         else:

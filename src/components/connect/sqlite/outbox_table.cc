@@ -47,10 +47,9 @@ constexpr char kLastRow[] = R"(SELECT coalesce(
 constexpr char kDiscardRows[] = R"(DELETE FROM eventlog_outbox
   WHERE id <= (SELECT id FROM eventlog_outbox WHERE id || ' ' || lower(hex(token)) = $1))";
 
-// If the previous log was never closed, a row may be its own or a later one. Only another log in
-// memory discards such rows.
+// A durable log keeps the rows that were added after the log in memory had stopped.
 absl::Status Discard(Schema& schema, const internal::Claim& claim, const std::string& last_row) {
-  if (last_row.empty() && internal::IsMemoryOwner(claim.request().owner)) {
+  if (internal::IsMemoryOwner(claim.request().owner)) {
     return schema.Run("DELETE FROM eventlog_outbox", {}).status();
   }
   return schema.Run(kDiscardRows, {last_row}).status();
