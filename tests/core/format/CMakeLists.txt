@@ -21,6 +21,7 @@ eventlog_test(format
   record_batch_test.cc
   record_test.cc
   record_views_test.cc
+  runner_notes_test.cc
   segment_header_test.cc
   share_state_test.cc
   transactions_test.cc

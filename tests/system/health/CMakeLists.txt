@@ -1,0 +1,4 @@
+eventlog_test(health health_test.cc lineage_test.cc)
+target_link_libraries(health_tests PRIVATE
+  eventlog_connect eventlog_continuous_backup eventlog_event_store eventlog_lab
+  eventlog_replication eventlog_streams)
