@@ -113,7 +113,6 @@ class ViewCoordinator::Planner {
     if (releases_.requested_version.has_value()) changes[kRebuildNote] = std::nullopt;
     known_keys_ = KeysOf(releases_);
     for (const auto& change : changes) known_keys_.erase(change.first);
-    if (known_keys_.insert(own_.NoteKey()).second) changes[own_.NoteKey()] = own_.Note();
     if (releases_.claim != claim_) {
       changes[kBuiltNote] = ViewReleases::BuiltNote(own_.version, claim_);
     }
@@ -152,6 +151,10 @@ class ViewCoordinator::Planner {
     EVENTLOG_ASSIGN_OR_RETURN(identity_, IdentityOf(store_.get()));
     if (!has_notes_) return absl::OkStatus();
     EVENTLOG_ASSIGN_OR_RETURN(releases_, ViewReleases::Load(store_.get(), name_));
+    if (!KeysOf(releases_).contains(own_.NoteKey())) {  // another release has forgotten this one
+      EVENTLOG_RETURN_IF_ERROR(Change({{own_.NoteKey(), own_.Note()}}));
+      releases_.started.insert(releases_.started.begin(), own_);
+    }
     EVENTLOG_ASSIGN_OR_RETURN(is_adopting_, IsAdopting(store_->log(), name_));
     EVENTLOG_ASSIGN_OR_RETURN(committed_, CommittedCheckpoint(store_.get(), name_));
     return absl::OkStatus();

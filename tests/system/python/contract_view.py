@@ -146,12 +146,21 @@ def insert(number: int, kind: str = "In", table: str = "moves", then: str = "") 
     return RawEvent(kind, f"INSERT INTO {table} VALUES ({number}){then}")
 
 
+@pytest.fixture(scope="module")
+def reused_postgres(postgres: str) -> Database:
+    return new_postgres(postgres)
+
+
 @pytest.fixture(params=["python-sqlite", "python-postgres", "cpp-sqlite"])
 def bank(request: pytest.FixtureRequest, directory: Path, tmp_path: Path) -> Iterator[Bank]:
     language, kind = request.param.split("-")
     if language == "cpp" and not os.environ.get("EVENTLOG_VIEW_PEER"):
         pytest.skip("needs view_peer")
-    database = new_sqlite(tmp_path / "view.db") if kind == "sqlite" else new_postgres(request.getfixturevalue(kind))
+    if kind == "sqlite":
+        database = new_sqlite(tmp_path / "view.db")
+    else:
+        database = request.getfixturevalue("reused_postgres")
+        database.sql("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
     for table in ("moves", "fees"):
         database.sql(f"CREATE TABLE {table}(n int)")
     with ExitStack() as opened:
