@@ -121,8 +121,8 @@ class PostgresReader:
 
     def move(self, store: Callable[[Batch], None]) -> bool:
         with self._link.transaction():
-            self._check_unchanged()
             if not (rows := _whole_transactions(self._next_rows())):
+                self._check_unchanged()
                 return False
             self._link.execute(_MAKE_DURABLE)
         self._last_activity = monotonic()

@@ -9,7 +9,10 @@ from eventlog._connect.dead_letters import Event, dead_letter_topic, to_dead_let
 from eventlog._connect.supervisor import Failure
 from eventlog._connect.table import Batch, Table, TableReader, stored_position, to_position
 from eventlog._database.driver import Driver
+from eventlog._jobs.job import is_key_id
 from eventlog._topics.log_state import LogState
+from eventlog._topics.retention import settings_of
+from eventlog._topics.topic import alter_topic
 
 _PART_BYTES = 4 << 20  # a larger dead letter could exceed the limit for a write
 
@@ -25,6 +28,7 @@ class Relay:
         self._table = table
         self._opened = ExitStack()
         self._topics: dict[str, _core.Topic] = {}
+        self._indexed: set[str] = set()
 
     def open(self, member: _core.Member) -> None:
         self._member = member
@@ -46,6 +50,7 @@ class Relay:
 
     def close(self) -> None:
         self._topics.clear()  # one may have been deleted
+        self._indexed.clear()
         self._opened.close()
 
     def _store(self, batch: Batch) -> None:
@@ -58,6 +63,8 @@ class Relay:
                 continue
             try:
                 appends[index] = (self._topic(row.topic), row.draft())
+                if row.key and row.topic not in self._indexed:
+                    self._index_jobs(row)
             except (ValueError, Error) as error:
                 if isinstance(error, Error) and error.reason != "RESERVED_TOPIC":
                     raise
@@ -72,6 +79,13 @@ class Relay:
         for index, why in errors.items():
             row = batch.rows[index]
             logger.error("row %d of %s, for topic %s, is a dead letter: %s", row.offset, self._name, row.topic, why)
+
+    def _index_jobs(self, row: Event) -> None:
+        """A job from `Task.options` is found by its key. A host without a relay has indexed only its own log."""
+        if isinstance(row.key, bytes) and is_key_id(row.key.decode(errors="replace")):
+            if self._topic(row.topic).partitions == 1 and not settings_of(self._log, row.topic).has_key_index:
+                alter_topic(self._log, row.topic, key_index=True)
+            self._indexed.add(row.topic)
 
     def _store_in_parts(self, row: Event, value: bytes, why: str) -> None:
         starts = range(0, len(value), _PART_BYTES)

@@ -175,10 +175,10 @@ class Outbox final : public SourceTask {
     out->warning = std::exchange(warning_, {});
     do {
       EVENTLOG_RETURN_IF_ERROR(session_.BeginTransaction());
-      EVENTLOG_RETURN_IF_ERROR(CheckUnchanged());
       EVENTLOG_RETURN_IF_ERROR(Read(out));
       EVENTLOG_RETURN_IF_ERROR(CountRemaining(out));
       if (!out->records.empty()) return BeginBatch();
+      EVENTLOG_RETURN_IF_ERROR(CheckUnchanged());
       EVENTLOG_RETURN_IF_ERROR(session_.Execute("COMMIT"));
     } while (Pause(end));
     return absl::OkStatus();
