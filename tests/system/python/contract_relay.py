@@ -396,13 +396,16 @@ def test_a_table_in_public_continues_although_the_search_path_omits_it(postgres_
     assert database.sql("SELECT to_regclass('production.eventlog_outbox')") == [(None,)]
 
 
-def test_a_relay_needs_only_the_documented_privileges(postgres_shop: Shop, cli: str) -> None:
+def test_a_relay_names_the_privileges_that_it_lacks_after_an_upgrade(postgres_shop: Shop, cli: str) -> None:
     database, role = postgres_shop.database, f"relay_{urlsplit(postgres_shop.database.url).path[1:]}"
     grants = (ROOT / "docs/howto/postgres.md").read_text().partition("```sql\nGRANT")[2].partition("```")[0]
-    run_script(database, subprocess.check_output([cli, "outbox", "schema", "postgres"], text=True))
-    run_script(database, f"CREATE ROLE {role} LOGIN; GRANT" + grants.replace("TO relay", f"TO {role}"))
+    *released, added = ("GRANT" + grants.replace("TO relay", f"TO {role}")).splitlines()
+    create_released_table(database)
+    run_script(database, f"CREATE ROLE {role} LOGIN;" + "".join(released))
     limited = postgres_shop.other("limited", with_path(database, "public", role))
     with limited.relaying():
+        limited.await_error("UNKNOWN", "INSERT and UPDATE on eventlog_owners")
+        run_script(database, subprocess.check_output([cli, "outbox", "schema", "postgres"], text=True) + added)
         postgres_shop.append("ab")
         limited.await_orders("ab")
 

@@ -7,7 +7,8 @@ explains the trigger that orders the rows.
 
 import math
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import Any
 
 from eventlog._base.errors import Error, logger
@@ -115,7 +116,8 @@ class PostgresReader:
             raise Error("the stored position belongs to another kind of source: choose a new name")
         with self._link.transaction():
             self._lock()
-            self._claim_table(position, adopts, is_first)
+            with self._naming_privileges():
+                self._claim_table(position, adopts, is_first)
             [(prepared,)] = self._link.execute("SELECT current_setting('max_prepared_transactions')")
         self._is_listening = prepared == "0" and self._link.listen("eventlog_outbox")
 
@@ -158,6 +160,20 @@ class PostgresReader:
 
     def _lock(self) -> None:
         self._link.execute(_LOCK, name=f"outbox {self._table}")
+
+    @contextmanager
+    def _naming_privileges(self) -> Iterator[None]:
+        try:
+            yield
+        except Exception as error:
+            cause = getattr(error, "orig", error)  # SQLAlchemy wraps the driver's error
+            if "42501" not in (getattr(cause, "sqlstate", None), getattr(cause, "pgcode", None)):
+                raise
+            raise Error(
+                f"{str(cause).splitlines()[0]}. As the schema's owner, run the SQL of `eventlog outbox schema "
+                f"postgres`. Then grant the relay SELECT and DELETE on {self._table}, SELECT and UPDATE on its "
+                "sequence, and SELECT, INSERT and UPDATE on eventlog_owners"
+            ) from error
 
     def _claim_table(self, position: str, adopts: bool, is_first: bool) -> None:
         """Creates the table if necessary, and resumes after the log's position."""

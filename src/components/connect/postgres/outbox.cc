@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
@@ -160,7 +161,7 @@ class Outbox final : public SourceTask {
     EVENTLOG_RETURN_IF_ERROR(session_.BeginTransaction());
     EVENTLOG_RETURN_IF_ERROR(FindSchema());
     EVENTLOG_RETURN_IF_ERROR(LockTable());
-    EVENTLOG_RETURN_IF_ERROR(ClaimTable());
+    EVENTLOG_RETURN_IF_ERROR(WithPrivileges(ClaimTable()));
     EVENTLOG_RETURN_IF_ERROR(Listen());
     EVENTLOG_RETURN_IF_ERROR(session_.Execute("COMMIT"));
     is_started_ = true;
@@ -234,6 +235,15 @@ class Outbox final : public SourceTask {
                                          {Statement("outbox OUTBOX")})
                                   .status(),
                               Statement("waiting for another relay to release its lock on OUTBOX"));
+  }
+
+  absl::Status WithPrivileges(const absl::Status& status) const {
+    if (!absl::StrContains(status.message(), "SQLSTATE 42501")) return status;
+    return absl::PermissionDeniedError(fmt::format(
+        "{}. As the schema's owner, run the SQL of `eventlog outbox schema postgres`. Then grant "
+        "the relay SELECT and DELETE on {}, SELECT and UPDATE on its sequence, and SELECT, INSERT "
+        "and UPDATE on eventlog_owners",
+        internal::ToStd(status.message()), Statement("OUTBOX")));
   }
 
   // Creates the table if necessary, and resumes after the log's position.
