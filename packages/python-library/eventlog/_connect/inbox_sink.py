@@ -43,7 +43,8 @@ class InboxSink:
         self._driver = driver
         self._settings = settings
         self._name = settings.name
-        self._topics = [*settings.topics, redrive_topic(self._name) + "*"]  # a pattern, because it rarely exists
+        self._dead_letters, self._redrives = dead_letter_topic(self._name), redrive_topic(self._name)
+        self._topics = [*settings.topics, self._redrives + "*"]  # a pattern, because it rarely exists
         self._offsets = OffsetsTable(log, self._name)
         self._batches = Batches()
         self._opened = ExitStack()
@@ -69,7 +70,7 @@ class InboxSink:
     def move(self) -> bool:
         self._resume_due()
         self._polled = self._reader.poll(self._polled)
-        records = [record for record in self._polled if record.topic != dead_letter_topic(self._name)]
+        records = [record for record in self._polled if record.topic != self._dead_letters]
         try:
             while records:
                 records = self._apply_some(records)
@@ -117,7 +118,7 @@ class InboxSink:
     def _dead_letter(self, record: _core.Record, why: str) -> None:
         original = self._original(record)
         letter = to_dead_letter(Event.of(original), self._name, why)
-        letters = self._log.native.topic(dead_letter_topic(self._name), 0, [])
+        letters = self._log.native.topic(self._dead_letters, 0, [])
         if rejected := self._member.write([(letters, letter.draft())], []):
             raise rejected[1]
         self._transact([record], applies=False)
@@ -128,7 +129,8 @@ class InboxSink:
         with self._link.begin():
             stored = self._offsets.move({place: _core.Position.after(record) for place, record in lasts.items()})
             if applies:
-                self._call([self._original(record) for record in records])
+                has_redrives = any(topic == self._redrives for topic, _ in lasts)
+                self._call(list(map(self._original, records) if has_redrives else records))
         self._offsets.stored = stored
         for place in lasts:
             self._retries.pop(place, None)
@@ -150,4 +152,4 @@ class InboxSink:
             self._committed |= {(each.topic, each.partition): each.offset for each in changed}
 
     def _original(self, record: _core.Record) -> _core.Record:
-        return from_dead_letter(record) if record.topic == redrive_topic(self._name) else record
+        return from_dead_letter(record) if record.topic == self._redrives else record
