@@ -41,7 +41,9 @@ absl::StatusOr<std::optional<CommitResult>> RepeatCommand(Store* store, const St
   const std::string& target = now.states().target();
   if (!target.empty() && stored.EndsOutside(target)) return stored.ReuseError();
   EVENTLOG_ASSIGN_OR_RETURN(bool is_same, stored.Covers(now.events(), Compare::kSubjectsAndTypes));
-  if (is_same) return stored.result();
+  const bool has_only_writes =
+      now.events().empty() && now.batch().size() > 0 && !now.was_rejected();
+  if (is_same && !(has_only_writes && stored.has_events())) return stored.result();
 
   // A repetition may decide differently after its own events, so give it the state that it had. If
   // an erasure may have changed that state, the decision is unknown.

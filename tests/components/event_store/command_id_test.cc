@@ -56,6 +56,16 @@ TEST_CASE("a command whose ID another one takes while it runs fails") {
   })));
 }
 
+TEST_CASE("a command that only writes records is not a repetition of one with events") {
+  OpenStore open;
+  const Topic mails = Must(open.log.OpenTopic("mails"));
+  open.Add("a", "", {}, "id");
+  CHECK(IsReuseOf(0, open.store.Execute("id", [&](Command& command) {
+    command.batch().Append(mails, {.value = "welcome"});
+    return absl::OkStatus();
+  })));
+}
+
 TEST_CASE("a rejected command of another aggregate is not reported as a duplicate") {
   const OpenStore open;
   const Aggregates<Notebook> notebooks(open.store);
