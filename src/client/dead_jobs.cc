@@ -70,16 +70,9 @@ class DeadJobReader {
   // Visits the selected dead letters, including removed ones.
   absl::Status ReadAll(DeadLetterTopic::Visitor visit, std::string_view first = {}) {
     if (!letters_.has_value()) return absl::OkStatus();
-    if (!std::exchange(is_loaded_, true)) EVENTLOG_RETURN_IF_ERROR(letters_->Load());
+    EVENTLOG_RETURN_IF_ERROR(Load());
     return letters_->Read(
-        [&](const RecordView& letter) {
-          const HeadersView headers = letter.headers();
-          const bool is_selected =
-              headers.Last(DeadLetter::kGroup) == options_.group &&
-              (options_.topic.empty() || headers.Last(DeadLetter::kTopic) == options_.topic);
-          return is_selected ? visit(letter) : true;
-        },
-        first);
+        [&](const RecordView& letter) { return IsSelected(letter) ? visit(letter) : true; }, first);
   }
   absl::Status Read(DeadLetterTopic::Visitor visit, std::string_view first = {}) {
     return ReadAll(
@@ -87,6 +80,20 @@ class DeadJobReader {
           return letters_->IsRemoved(letter) ? true : visit(letter);
         },
         first);
+  }
+
+  // Deletes the selected dead letters that no others precede, and returns how many were not
+  // removed. Unlike a removal, this needs no disk space.
+  absl::StatusOr<int64_t> DeleteLeading() {
+    int64_t count = 0;
+    if (!letters_.has_value()) return count;
+    EVENTLOG_RETURN_IF_ERROR(Load());
+    EVENTLOG_RETURN_IF_ERROR(letters_->DeleteLeading([&](const RecordView& letter) {
+      if (letters_->IsRemoved(letter)) return true;
+      count += IsSelected(letter) ? 1 : 0;
+      return IsSelected(letter);
+    }));
+    return count;
   }
 
   // Returns the ID by which `wanted` names the dead letter, or an empty string.
@@ -120,6 +127,16 @@ class DeadJobReader {
   }
 
  private:
+  absl::Status Load() {
+    return std::exchange(is_loaded_, true) ? absl::OkStatus() : letters_->Load();
+  }
+
+  bool IsSelected(const RecordView& letter) const {
+    const HeadersView headers = letter.headers();
+    return headers.Last(DeadLetter::kGroup) == options_.group &&
+           (options_.topic.empty() || headers.Last(DeadLetter::kTopic) == options_.topic);
+  }
+
   absl::StatusOr<std::string> IdOf(const RecordView& letter) {
     const auto [topic, is_new] =
         topics_.try_emplace(std::string(letter.headers().Last(DeadLetter::kTopic).value_or("")));
@@ -145,7 +162,7 @@ class DeadJobRemover {
   DeadJobRemover(Log* log, const DeadJobsOptions& options, Action action)
       : log_(log), options_(options), reader_(log, options), action_(action) {}
 
-  // Without `wanted`, removes all jobs. Returns their number.
+  // Without `wanted`, discards all jobs. Returns their number.
   absl::StatusOr<int64_t> Run(const std::optional<WantedJobs>& wanted) {
     EVENTLOG_RETURN_IF_ERROR(reader_.Open());
     EVENTLOG_RETURN_IF_ERROR(log_->CheckWritable());
@@ -154,6 +171,9 @@ class DeadJobRemover {
     }
     if (wanted.has_value()) EVENTLOG_RETURN_IF_ERROR(CheckAllAreDead(*wanted));
     int64_t count = 0;
+    if (!wanted.has_value()) {
+      EVENTLOG_ASSIGN_OR_RETURN(count, reader_.DeleteLeading());
+    }
     const auto remove = [&](const RecordView& letter) -> absl::StatusOr<bool> {
       if (wanted.has_value()) {
         EVENTLOG_ASSIGN_OR_RETURN(const std::string id, reader_.Match(letter, *wanted));

@@ -44,6 +44,8 @@ class DeadLetterTopic {
   absl::Status Remove(const RecordView& letter, WriteBatch* batch);
   // Deletes the removed records at the start of each partition, and the records that list them.
   absl::Status DeleteRemoved() const;
+  // Deletes records from the start of each partition as long as `deletes` returns true.
+  absl::Status DeleteLeading(Visitor deletes) const { return DeleteWhile(topic_, deletes); }
 
  private:
   absl::Status Read(const Topic& topic, Visitor visit) const;

@@ -9,6 +9,11 @@
 #include "eventlog/status_macros.h"
 
 namespace eventlog::inline v1::internal {
+namespace {
+
+constexpr int64_t kFullDiskBackoffMs = 60'000;
+
+}  // namespace
 
 absl::StatusOr<std::vector<ShareRange>> ShareAcquirer::Take(const ShareWorker& worker,
                                                             std::size_t most, ShareReader* reader,
@@ -73,6 +78,12 @@ absl::Status ShareAcquirer::TakeOffers(Taking* taking) {
     }
     const absl::StatusOr<bool> taken = TakeOffer(*offer, taking);
     if (ReasonOf(taken.status()) == ErrorReason::kBelowLogStart) continue;  // deleted by retention
+    if (IsDiskFull(taken.status()) && offer->deliveries >= retries_.delivery_count_limit) {
+      // Its dead letter has to wait, but finishing the other records may free the space for it.
+      MutexLock lock(&queue->mutex);
+      queue->records.Postpone(offer->begin, now_, {.backoff_ms = kFullDiskBackoffMs});
+      continue;
+    }
     if (!offer->is_untouched && (!taken.ok() || offer->begin >= taking->reader->end())) {
       // Postpone an unreadable record, so that it does not block the others. That includes one
       // behind an open transaction, which a read_uncommitted member of the group has released.

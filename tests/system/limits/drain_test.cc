@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "eventlog/dead_jobs.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/status_macros.h"
 #include "eventlog/testing/fault_file_system.h"
@@ -152,6 +153,40 @@ TEST_CASE("a backlog that has filled the disk drains, and appends resume",
     EVENTLOG_RETURN_IF_ERROR(backlog.Drain(backlog.stored(), /*per_poll=*/4));
     EVENTLOG_RETURN_IF_ERROR(backlog.CheckDeadLetters());
     return backlog.AwaitAppend();
+  });
+}
+
+// Fails the jobs of partition 0, and finishes the others.
+absl::Status RunWithFailures(Log* log, int jobs) {
+  EVENTLOG_ASSIGN_OR_RETURN(
+      ShareConsumer worker,
+      log->NewShareConsumer({.group = "readers", .topics = {"work"}, .delivery_count_limit = 1}));
+  for (ConsumerRecords polled; jobs > 0; jobs -= static_cast<int>(polled.size())) {
+    EVENTLOG_RETURN_IF_ERROR(worker.Poll(absl::Seconds(30), &polled));
+    if (polled.empty()) return absl::DataLossError("jobs are missing");
+    for (const RecordView& job : polled) {
+      EVENTLOG_RETURN_IF_ERROR(job.partition() == 0 ? worker.Release(job) : worker.Accept(job));
+    }
+  }
+  return absl::OkStatus();
+}
+
+TEST_CASE("dead letters that find no space stop no other job, and can be discarded",
+          "[limits][promise:full-disk-drains]") {
+  OnDisk("tmpfs", [&](const std::string& disk) -> absl::Status {
+    Backlog backlog(disk, Reader::kQueue);
+    LogOptions options = backlog.Options();
+    options.background_thread = false;  // so that retention frees nothing
+    EVENTLOG_RETURN_IF_ERROR(backlog.Open(options, Durability::kDisk));
+    EVENTLOG_RETURN_IF_ERROR(backlog.Append(/*value_bytes=*/12'000, /*most=*/400));
+    Ballast ballast(disk + "/ballast");
+    ballast.Fill();
+    EVENTLOG_RETURN_IF_ERROR(RunWithFailures(&backlog.log(), backlog.stored()));
+    const DeadJobs dead(&backlog.log(), {.group = "readers"});
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t discarded, dead.Purge());
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t left, dead.Count());
+    if (discarded > 0 && discarded < 200 && left == 0) return absl::OkStatus();
+    return absl::InternalError(fmt::format("{} are discarded, and {} are left", discarded, left));
   });
 }
 

@@ -115,9 +115,13 @@ class Outcomes:
         try:
             _core.write(self.log.native, [self.append_for(id, held().tries(), result)], [], [], [held()])
         except Error as error:
-            if error.reason != "RECORD_TOO_LARGE" or UNSTORED_HEADER in result.headers:
+            if error.reason == "DISK_FULL":  # an acknowledgement alone needs no space
+                held().accept()
+                logger.error("job %s is done, but its outcome cannot be stored: %s", id, error)
+            elif error.reason == "RECORD_TOO_LARGE" and UNSTORED_HEADER not in result.headers:
+                self.accept(held, _unstored(error))
+            else:
                 raise
-            self.accept(held, _unstored(error))
         else:
             if (reason := result.headers.get(UNSTORED_HEADER)) is not None:
                 logger.error("job %s is done, but its result cannot be stored: %s", id, reason)

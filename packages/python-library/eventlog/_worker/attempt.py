@@ -12,7 +12,7 @@ from types import AsyncGeneratorType, GeneratorType
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias, TypeVar
 
 from eventlog._base import tracing
-from eventlog._base.errors import Reject, logger
+from eventlog._base.errors import Error, Reject, logger
 from eventlog._jobs.codec import decode_call
 from eventlog._jobs.job import TASK_HEADER, Job, acknowledge, claim_of, name_of, running_job
 from eventlog._jobs.outcomes import ENQUEUED_HEADER, to_result
@@ -25,6 +25,8 @@ if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
 
 _F = TypeVar("_F", bound=Callable[..., object])
+
+_FULL_DISK_SECONDS = 60
 
 Hook: TypeAlias = Callable[[Job], AbstractContextManager[Any] | AbstractAsyncContextManager[Any]]
 """Returns a context manager that encloses one try of the job. An asynchronous one works only for `async def` tasks."""
@@ -140,9 +142,18 @@ class Attempt:
                 logger.error("%s is rejected: %s", self.name, failure.reason, exc_info=failure.error)
             else:
                 logger.error("%s has failed for the last time", self.name, exc_info=failure.error)
-            acknowledge(job, partial(claim_of(job).reject, failure.reason, failure.traceback()))
+            acknowledge(job, partial(self._reject, failure))
         if self._handling.on_failure is not None:
             self._handling.on_failure(failure)
+
+    def _reject(self, failure: Failure) -> None:
+        try:
+            claim_of(self.job).reject(failure.reason, failure.traceback())
+        except Error as error:
+            if error.reason != "DISK_FULL":
+                raise
+            logger.error("%s stays in its queue: %s", self.name, error)  # the other jobs may free the space
+            self.job.retry(_FULL_DISK_SECONDS)
 
     def _enter(self) -> None:
         running_job.set(self.job)
