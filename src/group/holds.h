@@ -26,7 +26,7 @@ inline constexpr int64_t kDeletesNote = -1;
 absl::StatusOr<std::vector<TopicPartitionOffset>> NotesToHold(
     const HoldOptions& options, absl::Span<const TopicPartitionOffset> notes);
 
-// Whether compaction keeps tombstones for the groups that hold the topic.
+// Whether compaction keeps tombstones and superseded records for the groups that hold the topic.
 bool HoldsTombstones(const TopicConfig& config);
 
 struct HeldTopic {

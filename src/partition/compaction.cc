@@ -27,11 +27,11 @@ absl::StatusOr<int64_t> CreatedMsOf(Segment* segment) {
 }
 
 // Returns the segments that compaction may rewrite. This excludes a known corrupt segment and all
-// older ones. It also excludes segments that extend past the last stable offset, because their
-// transactions may still be aborted.
-Segments ReadableSegments(const Partition& partition) {
+// older ones. It also excludes segments that extend past `end`, or past the last stable offset,
+// because their transactions may still be aborted.
+Segments ReadableSegments(const Partition& partition, int64_t end) {
   Segments segments = partition.ReplaceableSegments();
-  const int64_t stable_end = partition.last_stable_offset();
+  const int64_t stable_end = std::min(partition.last_stable_offset(), end);
   while (!segments.empty() && segments.back()->next_offset() > stable_end) segments.pop_back();
   const int64_t damaged_end = partition.compaction_report().damaged_end;
   std::erase_if(segments, [damaged_end](const auto& segment) {
@@ -49,9 +49,9 @@ bool HasUnreadable(const Partition& partition) {
 
 // Returns the segments whose records are all at least `age_ms` old, judged by the creation time of
 // the following segment.
-absl::StatusOr<Segments> SegmentsOlderThan(const Partition& partition, int64_t age_ms,
+absl::StatusOr<Segments> SegmentsOlderThan(const Partition& partition, int64_t end, int64_t age_ms,
                                            int64_t now_ms) {
-  Segments segments = ReadableSegments(partition);
+  Segments segments = ReadableSegments(partition, end);
   if (age_ms <= 0 || segments.empty()) return segments;
   const Segments all = partition.segments();
   const auto last = std::find(all.begin(), all.end(), segments.back());
@@ -77,19 +77,20 @@ int64_t CleanEnd(const Partition& partition, const Segments& segments) {
   return clean_end;
 }
 
-Segments SegmentsFor(const Partition& partition, bool everything, int64_t now_ms) {
-  const int64_t age_ms = everything ? 0 : partition.config().min_compaction_lag_ms;
-  auto segments = SegmentsOlderThan(partition, age_ms, now_ms);
+Segments SegmentsFor(const Partition& partition, std::optional<int64_t> end, int64_t now_ms) {
+  const int64_t age_ms = end.has_value() ? partition.config().min_compaction_lag_ms : 0;
+  auto segments = SegmentsOlderThan(partition, end.value_or(kMaxOffset), age_ms, now_ms);
   return segments.ok() ? *std::move(segments) : Segments();
 }
 
 }  // namespace
 
-absl::StatusOr<bool> IsCompactionDue(const Partition& partition, int64_t now_ms) {
+absl::StatusOr<bool> IsCompactionDue(const Partition& partition, int64_t end, int64_t now_ms) {
   const PartitionConfig config = partition.config();
   if (!config.is_compacted) return false;
-  EVENTLOG_ASSIGN_OR_RETURN(const Segments segments,
-                            SegmentsOlderThan(partition, config.min_compaction_lag_ms, now_ms));
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const Segments segments,
+      SegmentsOlderThan(partition, end, config.min_compaction_lag_ms, now_ms));
   const int64_t clean_end = CleanEnd(partition, segments);
   const bool drops_tombstones = !HasUnreadable(partition);
   int64_t bytes = 0;
@@ -123,13 +124,13 @@ bool IsRollOverdue(const Partition& partition, int64_t now_ms) {
 }
 
 Compaction::Compaction(std::shared_ptr<Partition> partition, FileCache* files, const LogTime* time,
-                       bool everything, TombstoneGuard* guard)
+                       std::optional<int64_t> end, TombstoneGuard* guard)
     : partition_(std::move(partition)),
       files_(files),
       time_(time),
       guard_(guard),
       config_(partition_->config()),
-      segments_(SegmentsFor(*partition_, everything, time->NowMs())),
+      segments_(SegmentsFor(*partition_, end, time->NowMs())),
       has_unreadable_(HasUnreadable(*partition_)),
       superseded_(segments_, &partition_->transactions()) {
   const CompactionReport last = partition_->compaction_report();

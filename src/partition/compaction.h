@@ -28,8 +28,8 @@
 namespace eventlog::inline v1::internal {
 
 // Whether the partition should be compacted now, because of min.cleanable.dirty.ratio,
-// max.compaction.lag.ms or expired tombstones.
-absl::StatusOr<bool> IsCompactionDue(const Partition& partition, int64_t now_ms);
+// max.compaction.lag.ms or expired tombstones. Only the segments below `end` count.
+absl::StatusOr<bool> IsCompactionDue(const Partition& partition, int64_t end, int64_t now_ms);
 
 // Whether the active segment has records and is older than max.compaction.lag.ms. Such a segment
 // must be rolled so that it can be compacted.
@@ -38,10 +38,10 @@ bool IsRollOverdue(const Partition& partition, int64_t now_ms);
 // Not thread-safe. At most one compaction may run per partition at a time.
 class Compaction {
  public:
-  // If `everything` is set, also compacts records younger than min.compaction.lag.ms. Only segments
-  // that the durable checkpoint covers are compacted. `guard` must outlive this object.
+  // Compacts the segments below `end` that are older than min.compaction.lag.ms, or all without an
+  // `end`, as far as the durable checkpoint covers them. `guard` must outlive this object.
   Compaction(std::shared_ptr<Partition> partition, FileCache* files, const LogTime* time,
-             bool everything, TombstoneGuard* guard = nullptr);
+             std::optional<int64_t> end, TombstoneGuard* guard = nullptr);
 
   // Performs the next step, which reads about `max_bytes`. Returns whether the compaction is
   // complete. An error also ends the compaction. When it ends, the result is stored in the

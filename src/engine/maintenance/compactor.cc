@@ -1,9 +1,13 @@
 #include "engine/maintenance/compactor.h"
 
+#include <algorithm>
+
 #include "base/error.h"
 #include "engine/call.h"
+#include "engine/offsets/group_offsets.h"
 #include "engine/topics/topic_state.h"
 #include "format/file_names.h"
+#include "group/holds.h"
 #include "io/durable_file.h"
 #include "partition/record_removal.h"
 
@@ -37,12 +41,26 @@ absl::Status RemoveStrayFiles(FileSystem* file_system, const Partition& partitio
   return paths.empty() ? absl::OkStatus() : file_system->SyncDirectory(directory);
 }
 
+// A holder receives every record, also one that a newer record of its key supersedes.
+int64_t FirstHeldOffset(const Holds& holds, const OpenTopics& topics, const PartitionName& name) {
+  int64_t first = kMaxOffset;
+  const auto topic = topics.Find(name.topic, name.topic_id);
+  if (!topic.ok()) return first;
+  const TopicConfig config = (*topic)->config();
+  if (!HoldsTombstones(config)) return first;
+  const HeldTopic held = {name.topic, name.topic_id, &config};
+  for (const Holder& holder : holds.Of(held)) {
+    first = std::min(first, holds.NextOf(holder.group, held, name.identity.partition));
+  }
+  return first;
+}
+
 }  // namespace
 
 Compactor::Compactor(const CompactorEnvironment& environment)
     : environment_(environment), task_(environment_.scheduler->Add([this] { DoStep(); })) {}
 
-void Compactor::Start(const std::shared_ptr<Partition>& partition, bool everything) {
+void Compactor::Start(const std::shared_ptr<Partition>& partition, std::optional<int64_t> end) {
   running_ = nullptr;  // destroy it first: it may be compacting the same partition
   const PartitionName& name = partition->name();
   readers_ = std::make_shared<TombstoneReaders>(
@@ -50,7 +68,7 @@ void Compactor::Start(const std::shared_ptr<Partition>& partition, bool everythi
       environment_.topics->Find(name.topic, name.topic_id).value_or(nullptr),
       name.identity.partition);
   running_ = std::make_unique<Compaction>(partition, environment_.storage->files(),
-                                          environment_.time, everything, readers_.get());
+                                          environment_.time, end, readers_.get());
 }
 
 void Compactor::End() {
@@ -72,14 +90,17 @@ void Compactor::RollOverdueSegments() {
 
 void Compactor::StartIfDue() {
   const int64_t now_ms = environment_.time->NowMs();
+  const Holds holds(environment_.tombstones.groups->store(), environment_.tombstones.shares);
   for (const auto& partition : environment_.topics->Partitions()) {
+    if (!partition->config().is_compacted) continue;
     const CompactionReport last = partition->compaction_report();
     if (!last.error.ok() && now_ms - last.ended_ms < kRetryAfterMs) continue;
-    const absl::StatusOr<bool> due = IsCompactionDue(*partition, now_ms);
+    const int64_t end = FirstHeldOffset(holds, *environment_.topics, partition->name());
+    const absl::StatusOr<bool> due = IsCompactionDue(*partition, end, now_ms);
     if (!due.ok() || !*due) continue;
     const int64_t lag_ms = partition->config().min_compaction_lag_ms;
     if (environment_.time->WithGaps(lag_ms) > lag_ms) continue;  // the records may be younger
-    return Start(partition, /*everything=*/false);
+    return Start(partition, end);
   }
 }
 
@@ -137,7 +158,7 @@ absl::StatusOr<CompactionReport> Compactor::Compact(const std::shared_ptr<Partit
   std::shared_ptr<TombstoneReaders> readers;
   {
     FairMutexLock lock(&mutex_);
-    Start(partition, /*everything=*/true);
+    Start(partition, /*end=*/std::nullopt);
     readers = readers_;
     is_called_ = true;
   }

@@ -1,7 +1,9 @@
 // Compacts topics, either incrementally on the background thread or synchronously for a caller.
 #pragma once
 
+#include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -62,7 +64,7 @@ class Compactor {
   void RunBetweenSteps(absl::FunctionRef<void()> work) EVENTLOG_LOCKS(mutex_);
 
  private:
-  void Start(const std::shared_ptr<Partition>& partition, bool everything)
+  void Start(const std::shared_ptr<Partition>& partition, std::optional<int64_t> end)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void End() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void StartIfDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

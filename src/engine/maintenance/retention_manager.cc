@@ -66,8 +66,8 @@ struct RetentionManager::Deletion {
   };
   LogStart log_start;
   std::vector<Loss> losses = {};
-  std::vector<std::string> delaying = {};  // the groups for which expired records are kept
-  bool erases = false;                     // the topic has an erasure deadline
+  std::vector<Holder> delaying = {};  // the groups for which expired records are kept
+  bool erases = false;                // the topic has an erasure deadline
 };
 
 RetentionManager::RetentionManager(const RetentionEnvironment& environment)
@@ -182,7 +182,7 @@ absl::StatusOr<RetentionManager::Deletion> RetentionManager::Plan(
   for (std::size_t i = 0; i < holders.size(); ++i) {
     const std::string& group = holders[i].group;
     if (std::max(nexts[i], below) < (holders[i].is_named ? expired : expired_by_time)) {
-      deletion.delaying.push_back(group);
+      deletion.delaying.push_back(holders[i]);
     }
     if (nexts[i] < below && environment_.shares->Find({group, topic.id, number}) == nullptr) {
       deletion.losses.push_back({group, below - nexts[i]});
@@ -215,15 +215,18 @@ void RetentionManager::ReportDelays(absl::Span<const Deletion> deletions) {
   const auto reported = std::exchange(delaying_, {});
   for (const Deletion& deletion : deletions) {
     const std::string& topic = deletion.log_start.partition->name().topic;
-    for (const std::string& group : deletion.delaying) {
+    for (const auto& [group, is_named] : deletion.delaying) {
       const auto [delay, is_first] = delaying_.emplace(group, topic);
       if (!is_first || reported.contains(*delay)) continue;
       environment_.notifier->events()->Push(
           {.kind = LogEvent::Kind::kRetentionHeld,
            .topic = topic,
-           .message = fmt::format("retention keeps expired records of topic {}, because group {} "
-                                  "has not finished them; if it is unused, delete the group",
-                                  topic, group)});
+           .message =
+               fmt::format("retention keeps expired records of topic {}, because group {} "
+                           "has not finished them; if it is unused, {}",
+                           topic, group,
+                           is_named ? "remove it from the topic's retain.for.groups, and delete it"
+                                    : "delete the group")});
     }
   }
 }
