@@ -13,6 +13,8 @@
 //                                      `metadata` names
 //      "__:missed:" + topic            compaction has removed tombstones that the group had not
 //                                      read, from `metadata` (decimal) up to `offset` (exclusive)
+//      "__:joined:" + name or pattern  the group has subscribed to these topics. For a topic,
+//                                      `offset` is the number of partitions that it had then
 #pragma once
 
 #include <cstdint>
@@ -27,6 +29,7 @@ inline constexpr uint16_t kOffsetCommitVersion = 1;
 
 inline constexpr std::string_view kHoldsNote = "__:holds:";
 inline constexpr std::string_view kMissedNote = "__:missed:";
+inline constexpr std::string_view kJoinedNote = "__:joined:";
 inline bool IsNote(std::string_view topic) { return topic.starts_with("__:"); }
 
 struct OffsetCommitKey {

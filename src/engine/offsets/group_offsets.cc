@@ -144,9 +144,11 @@ absl::Status GroupOffsets::ChangeNotes(std::string_view group,
 absl::Status GroupOffsets::DeleteNotesAbout(std::string_view topic) {
   const std::string holds = fmt::format("{}{}", kHoldsNote, topic);
   const std::string missed = fmt::format("{}{}", kMissedNote, topic);
+  const std::string joined = fmt::format("{}{}", kJoinedNote, topic);
   std::vector<OffsetCommitKey> keys;
   for (CommittedOffset& note : offsets_.Notes()) {
-    if (note.key.topic == holds || note.key.topic == missed) keys.push_back(std::move(note.key));
+    const std::string& name = note.key.topic;
+    if (name == holds || name == missed || name == joined) keys.push_back(std::move(note.key));
   }
   return Set(std::move(keys), std::nullopt);
 }

@@ -234,6 +234,57 @@ TEST_CASE("compaction keeps a tombstone until the groups that hold it have read 
   CHECK(world.losses.empty());
 }
 
+TEST_CASE("background compaction keeps the superseded records of a holder", "[scenario]") {
+  HoldingLog world(AnyWorld(), Compacted());
+  REQUIRE(world.log.HoldRecords({.group = "g", .topics = {"t"}}).ok());
+  world.Pass(8);
+  REQUIRE(world.Follow({.group = "g"}).ok());
+  CHECK(std::exchange(world.received, 0) == 8);
+  world.Pass(1);
+  REQUIRE(world.Follow({}).ok());
+  CHECK(world.received < 9);
+}
+
+// Returns the values that are there now, or the error.
+std::string PollValues(Consumer* consumer) {
+  std::string values;
+  ConsumerRecords records;
+  do {
+    const absl::Status polled = consumer->Poll(absl::ZeroDuration(), &records);
+    if (!polled.ok()) return polled.ToString();
+    for (const RecordView& record : records) values += record.value();
+  } while (!records.caught_up());
+  return values;
+}
+
+TEST_CASE("a consumer that starts at the end misses no record of a later partition", "[scenario]") {
+  const std::string group = GENERATE("", "g");
+  HoldingLog world(AnyWorld(), {});
+  world.Append(1);
+  const ConsumerOptions options = {
+      .group = group, .topics = {"t*"}, .auto_offset_reset = AutoOffsetReset::kStartAtLatest};
+  Consumer consumer = world.log.NewConsumer(options).value();
+  if (!group.empty()) REQUIRE(consumer.Close().ok());
+  REQUIRE(world.log.AlterTopic("t", {.partitions = 2}).ok());
+  world.Append(1, /*partition=*/1, /*bytes=*/1);
+  REQUIRE(world.log.OpenTopic("t2")->Append({.value = "v"}).ok());
+  if (!group.empty()) consumer = world.log.NewConsumer(options).value();
+  CHECK(PollValues(&consumer) == "vv");
+}
+
+TEST_CASE("a group is told about the lost records of a later topic", "[scenario]") {
+  HoldingLog world(AnyWorld(), {.retention = kDay});
+  world.Append(1);
+  world.Pass(3);
+  REQUIRE(world.log.NewConsumer({.group = "g", .topics = {"t*"}})->Close().ok());
+  REQUIRE(world.log.OpenTopic("t2", {.retention = kDay})->Append({.value = "lost"}).ok());
+  world.Pass(3);
+  world.Restart();
+  Consumer consumer = world.log.NewConsumer({.group = "g", .topics = {"t*"}}).value();
+  CHECK_THAT(PollValues(&consumer), Catch::Contains("them: t2-0: the records at offsets 0 to 0;"));
+  CHECK(PollValues(&consumer).empty());
+}
+
 TEST_CASE("a group that has missed a tombstone gets one error, also after a restart",
           "[scenario]") {
   // An erasure deadline takes precedence over a hold.
