@@ -58,7 +58,7 @@ class Operator {
     return ServiceWorker::Start(directory_ + "/log", database_.path(), release);
   }
   // Runs both releases side by side, and then stops the old one.
-  absl::Status Deploy(const ServiceRelease& next);
+  absl::Status Deploy(ServiceRelease next);
   ServiceRelease WithOtherQuery(int32_t added_versions);
   // Appends events of all types in use, and outbox rows.
   absl::Status Serve();
@@ -184,20 +184,20 @@ absl::Status Operator::StartSecondLog() {
     EVENTLOG_ASSIGN_OR_RETURN(const Worker worker,
                               ServiceWorker::Start(directory, database_.path(), release));
     EVENTLOG_RETURN_IF_ERROR(Serve());
-    for (const char* name : kViewNames) {
+    for (const char* name : {kViewNames[0], kViewNames[1], kRelayName}) {
       EVENTLOG_RETURN_IF_ERROR(AwaitStoredError(log, name, ErrorReason::kWrongLog));
     }
-    if (worker->relay_status().ok() || log.DescribeTopic("rows").ok()) {
-      return Violation("the second log has started to relay the outbox");
+    if (log.DescribeTopic("rows").ok()) {
+      return Violation("the second log has relayed rows");
     }
   }
   std::filesystem::remove_all(directory);
   return absl::OkStatus();
 }
 
-absl::Status Operator::Deploy(const ServiceRelease& next) {
-  const ServiceRelease previous = std::exchange(release_, next);
-  EVENTLOG_ASSIGN_OR_RETURN(Worker old, Start(next));
+absl::Status Operator::Deploy(ServiceRelease next) {
+  const ServiceRelease previous = std::exchange(release_, std::move(next));
+  EVENTLOG_ASSIGN_OR_RETURN(Worker old, Start(release_));
   worker_.swap(old);
   EVENTLOG_RETURN_IF_ERROR(Serve());
   if (rng_.Chance(128)) {
@@ -259,7 +259,6 @@ absl::Status Operator::CheckViews() {
 }
 
 absl::Status Operator::CheckOutbox() {
-  EVENTLOG_RETURN_IF_ERROR(worker_->relay_status());
   EVENTLOG_RETURN_IF_ERROR(worker_->relay().CatchUp(kChangePatience));
   EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer, log_.NewConsumer({.topics = {"rows"}}));
   int64_t next = 0;

@@ -60,12 +60,11 @@ absl::StatusOr<std::unique_ptr<ServiceWorker>> ServiceWorker::Start(const std::s
     };
     EVENTLOG_ASSIGN_OR_RETURN(worker->views_.emplace_back(), Projection::Start(store, options));
   }
-  worker->outbox_ = SqliteOutbox::Open(
-      worker->log_,
-      {.database = database, .name = kRelayName, .standby = true, .delete_relayed = true});
-  if (ReasonOf(worker->relay_status()) != ErrorReason::kWrongLog) {
-    EVENTLOG_RETURN_IF_ERROR(worker->relay_status());
-  }
+  EVENTLOG_ASSIGN_OR_RETURN(
+      worker->outbox_,
+      SqliteOutbox::Open(
+          worker->log_,
+          {.database = database, .name = kRelayName, .standby = true, .delete_relayed = true}));
   return worker;
 }
 

@@ -44,20 +44,18 @@ ProjectionOptions HandlersOf(std::size_t view, const ViewCode& code, ServiceData
 // What one process of the application runs. It opens the shared log for itself.
 class ServiceWorker {
  public:
-  // If another log owns the outbox table, it starts without a relay.
   static absl::StatusOr<std::unique_ptr<ServiceWorker>> Start(const std::string& directory,
                                                               const std::string& database,
                                                               const ServiceRelease& release);
 
   Projection& view(std::size_t index) { return views_[index]; }
-  const absl::Status& relay_status() const { return outbox_.status(); }
-  Connector& relay() { return outbox_->connector(); }
+  Connector& relay() { return outbox_.connector(); }
 
  private:
   Log log_;
   std::vector<std::unique_ptr<ServiceDatabase>> connections_;
   std::vector<Projection> views_;
-  absl::StatusOr<SqliteOutbox> outbox_;
+  SqliteOutbox outbox_;
 };
 
 }  // namespace eventlog::test::modes
