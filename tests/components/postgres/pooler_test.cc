@@ -81,6 +81,7 @@ TEST_CASE("the PostgreSQL sink detects a connection pooler that alternates betwe
   }
   for (PGconn* const client : clients) PQfinish(client);
   Log log = OpenLog({.memory = true});
+  REQUIRE(log.CreateTopic("events").ok());
   auto sink = *Connector::Start(
       log, PostgresSink({.connection = pooler.connection(), .name = "t", .statement = "SELECT"}),
       {.name = "sink", .topics = {"events"}});

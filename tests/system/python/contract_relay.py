@@ -329,7 +329,8 @@ def test_rows_from_sql_become_the_same_records(shop: Shop) -> None:
 
 
 def test_a_standby_takes_over_from_a_killed_relay(shop: Shop) -> None:
-    rng, values, is_done = random.Random(1), [], False
+    values: list[str] = []
+    rng, is_done = random.Random(1), False
     shop.append("0")
 
     def write() -> None:

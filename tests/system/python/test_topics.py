@@ -37,7 +37,7 @@ def test_any_buffer_is_a_value(log: Log) -> None:
 
 def test_extend_takes_headers_for_all_records_and_for_each(log: Log) -> None:
     topic = log.topic("t")
-    topic.extend(["a", ("k", "b", {"day": "2", "own": b"\xff"}), (None, "c", None)], headers=[("day", "1")])
+    topic.extend(["a", ("k", "b", {"day": b"2", "own": b"\xff"}), (None, "c", None)], headers=[("day", "1")])
     topic.extend([("k", eventlog.DELETE, [("own", "")]), "e"])
     assert [(record.key, record.text, record.headers) for record in log.read("t")] == [
         ("", "a", {"day": b"1"}),
