@@ -13,7 +13,7 @@ add_library(eventlog_modes STATIC
   changes.cc full_disk.cc service.cc
   workloads/backups.cc workloads/connectors.cc workloads/event_store.cc workloads/groups.cc
   workloads/kafka_clients.cc workloads/kafka_requests.cc workloads/records.cc workloads/removal.cc
-  workloads/stopped_readers.cc workloads/streams.cc)
+  workloads/health.cc workloads/stopped_readers.cc workloads/streams.cc)
 target_compile_options(eventlog_modes PRIVATE -O0)
 target_link_libraries(eventlog_modes
   PUBLIC eventlog_lab

@@ -37,7 +37,7 @@ struct Feature {
   std::array<Cell, kModeNames.size()> cells = {};
 };
 
-inline constexpr std::size_t kMaxFeatures = 32;
+inline constexpr std::size_t kMaxFeatures = 40;
 
 // Returns the rows of the table.
 const std::vector<Feature>& Features();

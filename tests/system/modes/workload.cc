@@ -53,7 +53,7 @@ std::unique_ptr<Workload> NewWorkload(const WorkloadRequest& request) {
   for (const auto make :
        {NewRecordWorkload, NewGroupWorkload, NewRemovalWorkload, NewStoppedReaderWorkload,
         NewBackupWorkload, NewEventStoreWorkload, NewStreamsWorkload, NewConnectorWorkload,
-        NewKafkaWorkload, NewKafkaRequestWorkload}) {
+        NewHealthWorkload, NewKafkaWorkload, NewKafkaRequestWorkload}) {
     if (workload == nullptr) workload = make(request);
   }
   EVENTLOG_ASSERT(workload != nullptr);  // every row of the table needs a workload

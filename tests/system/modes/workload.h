@@ -93,6 +93,7 @@ std::unique_ptr<Workload> NewBackupWorkload(const WorkloadRequest& request);
 std::unique_ptr<Workload> NewEventStoreWorkload(const WorkloadRequest& request);
 std::unique_ptr<Workload> NewStreamsWorkload(const WorkloadRequest& request);
 std::unique_ptr<Workload> NewConnectorWorkload(const WorkloadRequest& request);
+std::unique_ptr<Workload> NewHealthWorkload(const WorkloadRequest& request);
 std::unique_ptr<Workload> NewKafkaWorkload(const WorkloadRequest& request);
 std::unique_ptr<Workload> NewKafkaRequestWorkload(const WorkloadRequest& request);
 
