@@ -55,15 +55,14 @@ struct ProjectionOptions {
   // closed or its process exits. Every worker can then start it. Default false: Start fails.
   bool standby = false;
   // Increase it to rebuild the view after a change of `query` or of the handlers. Projections with
-  // a lower version then release the name. Default 1; a higher one needs `reset`.
+  // a lower version then release the name. A version above 1 needs `reset`. Default 1; 1 or more.
   int32_t version = 1;
   // Empties the view whenever it starts from the first event, in the transaction that stores that
   // checkpoint. Needs a name. Not set: EventStore::RebuildView fails.
   std::function<absl::Status(WriteBatch& batch)> reset = {};
   // Like `apply`, for the events of a transaction at once. After an error they are passed again,
-  // one at a time. Default: not set.
-  std::function<absl::Status(absl::Span<const EventView> events, WriteBatch& batch)> apply_page =
-      {};
+  // one at a time.
+  std::function<absl::Status(absl::Span<const EventView> page, WriteBatch& batch)> apply_page = {};
 };
 
 // The status of a projection.

@@ -167,6 +167,8 @@ absl::Status Use(ProjectionOptions options) {
   options.apply = [](const EventView& /*event*/, WriteBatch& /*batch*/) {
     return absl::OkStatus();
   };
+  options.name = "view";
+  options.reset = [](WriteBatch& /*batch*/) { return absl::OkStatus(); };
   return Projection::Start(*EventStore::Open(log, "events"), std::move(options)).status();
 }
 struct Ticked {
@@ -312,6 +314,7 @@ std::vector<NumericOption> NumericOptions() {
                         &SubscriptionOptions::max_poll_events),
       MakeNumericOption("ProjectionOptions::retry_backoff", &ProjectionOptions::retry_backoff),
       MakeNumericOption("ProjectionOptions::max_poll_events", &ProjectionOptions::max_poll_events),
+      MakeNumericOption("ProjectionOptions::version", &ProjectionOptions::version),
       MakeNumericOption("AggregateOptions::snapshot_every", &AggregateOptions::snapshot_every),
       MakeNumericOption("StateStoreOptions::retention", &StateStoreOptions::retention),
       MakeNumericOption("StreamsOptions::num_stream_threads", &StreamsOptions::num_stream_threads),

@@ -83,8 +83,10 @@ class ViewUpdater:
             if checkpoint is None:
                 raise Moved
             self._is_idle = not events and checkpoint != self._done
+            if checkpoint != searched:
+                events = [each for each in events if each.position <= checkpoint]
             if checkpoint != self._done:
-                self._apply([each for each in events if each.position <= checkpoint], checkpoint)
+                self._apply(events, checkpoint)
         except Moved:
             self._load()
             return True
