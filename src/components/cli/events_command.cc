@@ -12,6 +12,7 @@
 #include "cli/open_log.h"
 #include "cli/result.h"
 #include "cli/table.h"
+#include "eventlog/internal/view_notes.h"
 #include "fmt/format.h"
 #include "text/escape.h"
 #include "text/event_store_json.h"
@@ -81,19 +82,13 @@ absl::Status ReportMatches(const EventStore& store, const std::vector<Erasure>& 
   return absl::OkStatus();
 }
 
-// A view that has committed nothing yet is included, unless it names another store.
 absl::StatusOr<std::vector<RunnerHealth>> ViewsOf(const Log& log, const std::string& store) {
   EVENTLOG_ASSIGN_OR_RETURN(std::vector<RunnerHealth> runners, DescribeHealth(log));
   std::vector<RunnerHealth> views;
   for (RunnerHealth& runner : runners) {
-    if (runner.report.kind != "view") continue;
-    EVENTLOG_ASSIGN_OR_RETURN(const auto offsets, log.CommittedOffsets(runner.report.name));
-    const auto is_of_store = [&store](const auto& each) { return each.topic == store; };
-    const auto& records = runner.report.records;
-    if (offsets.empty() ? std::all_of(records.begin(), records.end(), is_of_store)
-                        : std::any_of(offsets.begin(), offsets.end(), is_of_store)) {
-      views.push_back(std::move(runner));
-    }
+    EVENTLOG_ASSIGN_OR_RETURN(const auto notes,
+                              internal::ReadViewNotes(log, store, runner.report.name));
+    if (!notes.empty()) views.push_back(std::move(runner));
   }
   return views;
 }

@@ -108,23 +108,29 @@ bool HasRunner(Engine* engine, const CommittedOffset& note, RunnerState state) {
   return !holder.ok() || holder->has_value();
 }
 
-// Returns the names of the topics that each group holds.
-std::map<std::string, std::set<std::string>> HeldTopicsByGroup(Engine* engine) {
-  std::map<std::string, std::set<std::string>> held;
+// Returns the topics that each group reads even if it has committed nothing: those that it holds,
+// and the store of a view.
+std::map<std::string, std::set<std::string>> InputsByGroup(Engine* engine) {
+  std::map<std::string, std::set<std::string>> inputs;
+  for (const CommittedOffset& note : engine->offsets()->Notes()) {
+    if (!note.key.topic.starts_with(kViewNote)) continue;
+    const std::string rest = note.key.topic.substr(kViewNote.size());
+    inputs[note.key.group].insert(rest.substr(0, rest.find(':')));
+  }
   const Holds holds(engine->offsets(), engine->shares());
   const TopicConfig without_named_groups;
   for (const std::string& topic : engine->topics().Names()) {
     for (const Holder& holder : holds.Of({topic, 0, &without_named_groups})) {
-      held[holder.group].insert(topic);
+      inputs[holder.group].insert(topic);
     }
   }
-  return held;
+  return inputs;
 }
 
-// Counts the partitions in which the group has an offset, and all those of the topics in `held`.
-int64_t LagOfRunner(Engine* engine, const std::string& group, const std::set<std::string>& held) {
+// Counts the partitions in which the group has an offset, and all those of the topics in `inputs`.
+int64_t LagOfRunner(Engine* engine, const std::string& group, const std::set<std::string>& inputs) {
   std::map<TopicPartition, int64_t> next;
-  for (const std::string& name : held) {
+  for (const std::string& name : inputs) {
     const auto topic = engine->topics().Find(name);
     const auto partitions = topic.ok() ? static_cast<int32_t>((*topic)->partitions().size()) : 0;
     for (int32_t number = 0; number < partitions; ++number) next[{name, number}] = 0;
@@ -189,17 +195,17 @@ void MarkLostRunners(Engine* engine) {
 
 absl::StatusOr<std::vector<RunnerHealth>> LoadHealth(Engine* engine) {
   std::vector<RunnerHealth> all;
-  std::map<std::string, std::set<std::string>> held;
+  std::map<std::string, std::set<std::string>> inputs;
   const absl::Status writable =
       engine->Mutate([](auto& mutations) { return mutations.CheckWritable(); });
   for (const CommittedOffset& note : engine->offsets()->Notes()) {
     if (note.key.topic != kHealthNote) continue;
     EVENTLOG_ASSIGN_OR_RETURN(HealthNote stored, DecodeHealthNote(note.value.metadata));
     const bool has_runner = HasRunner(engine, note, stored.report.state);
-    if (all.empty()) held = HeldTopicsByGroup(engine);
+    if (all.empty()) inputs = InputsByGroup(engine);
     stored.report.name = note.key.group;
     all.push_back({std::move(stored.report), absl::FromUnixMillis(stored.since_ms),
-                   LagOfRunner(engine, note.key.group, held[note.key.group])});
+                   LagOfRunner(engine, note.key.group, inputs[note.key.group])});
     Judge(has_runner, writable, &all.back());
   }
   return all;

@@ -49,10 +49,6 @@ absl::StatusOr<Connector> StartSinkOfT(Log& log, Target* target) {
 struct SinkWithClock {
   explicit SinkWithClock(FileSystem* disk)
       : log(OpenLog({.directory = "log", .clock = &clock, .file_system = disk})) {}
-  void Fail(const std::string& message) {
-    target.fault = [message](std::string_view, bool) { return absl::UnavailableError(message); };
-    Must(topic.Append({.value = "a"}));
-  }
   void Run(absl::Duration time) { CheckError(sink.CatchUp(time), ErrorReason::kTimedOut); }
 
   ManualClock clock;
@@ -120,6 +116,16 @@ TEST_CASE("a projection that has stopped is stuck until it runs again") {
   options.on_rejection = OnRejection::kSkip;
   Must(Must(Projection::Start(store, options)).CatchUp(kLong));
   CHECK(Verdict(log) == "closed");
+}
+
+TEST_CASE("a closed projection that has never committed is stuck once its store has events") {
+  Log log = OpenLog({.memory = true});
+  const EventStore store = Must(EventStore::Open(log, "events"));
+  const auto apply = [](const EventView&, WriteBatch&) { return absl::OkStatus(); };
+  Must(Projection::Start(store, {.name = "view", .apply = apply})).Close();
+  CHECK(Verdict(log) == "closed");
+  Must(store.Append({{"s", "T", ""}}));
+  CHECK(Verdict(log) == "closed, stuck");
 }
 
 TEST_CASE("a streams application names the record at which it has stopped") {
@@ -202,13 +208,17 @@ TEST_CASE("a runner whose process is killed is lost, until another one takes ove
 TEST_CASE("a standby stores nothing until it has replaced the runner that was stuck") {
   MemoryFileSystem disk;
   SinkWithClock first(&disk);
-  first.Fail("down");
+  Must(first.topic.Append({.value = first.target.refused}));
   first.Run(absl::Seconds(1));
   Target target;
+  target.refused.clear();
   Must(Must(StartSinkOfT(first.log, &target)).Close());
   Connector standby = Must(StartSinkOfT(first.log, &target));
   CheckError(standby.CatchUp(absl::Seconds(1)), ErrorReason::kTimedOut);
   CHECK(Verdict(first.log) == "retrying, stuck");
+  const Failing failing = OnlyRunner(first.log).report.records;
+  REQUIRE(failing.size() == 1);
+  CHECK(failing[0].topic == "t");
   Must(first.sink.Close());
   Must(standby.CatchUp(kLong));
   Must(first.sink.Close());
