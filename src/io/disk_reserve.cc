@@ -25,6 +25,12 @@ int64_t ShareOfStored(int64_t stored_bytes) {
   return static_cast<int64_t>(std::clamp(share, kLeastBytes, kMostBytes));
 }
 
+// Returns the space that outcomes leave for the growth of the state: each job that waits for a
+// retry enlarges the checkpoint. The minimum has room for the jobs of a small log.
+int64_t ShareForState(int64_t stored_bytes) {
+  return ShareOfStored(stored_bytes) - ShareOfStored(0);
+}
+
 }  // namespace
 
 DiskReserve::Use::~Use() {
@@ -40,7 +46,9 @@ int64_t DiskReserve::MinimumBytes() const {
 }
 
 int64_t DiskReserve::TargetBytes() const {
-  return journal_bytes_ + 2 * MinimumBytes() + ShareOfStored(stored_bytes_.load());
+  const int64_t stored_bytes = stored_bytes_.load();
+  return journal_bytes_ + 2 * MinimumBytes() + ShareOfStored(stored_bytes) +
+         ShareForState(stored_bytes);
 }
 
 void DiskReserve::SetJournalBytes(int64_t bytes) {
@@ -144,7 +152,7 @@ int64_t DiskReserve::held_bytes() const {
 
 bool DiskReserve::CanSpare(int64_t bytes) const {
   MutexLock lock(&mutex_);
-  return 2 * (MinimumBytes() + bytes) <= held_bytes_;
+  return 2 * (MinimumBytes() + bytes) + ShareForState(stored_bytes_.load()) <= held_bytes_;
 }
 
 bool DiskReserve::Covers(std::string_view path) const {

@@ -40,13 +40,13 @@ TEST_CASE_METHOD(ReserveFixture, "the disk reserve follows the journal, the stat
   reserve.SetPartitionCount(17);
   CHECK(FileBytes() == (1024 + 2 * 128 + 128) << 10);
   reserve.Resize(/*checkpoint_bytes=*/64 << 10, /*stored_bytes=*/5 << 20);
-  CHECK(FileBytes() == (1024 + 2 * 192 + 256) << 10);
+  CHECK(FileBytes() == (1024 + 2 * 192 + 256 + 128) << 10);
   REQUIRE(Create("/segments/0", 3 << 20).ok());
   REQUIRE(reserve.Refill().ok());
-  CHECK(FileBytes() == (1024 + 2 * 192 + 512) << 10);
+  CHECK(FileBytes() == (1024 + 2 * 192 + 512 + 384) << 10);
   reserve.SetJournalBytes(256 << 10);
   reserve.SetPartitionCount(1);
-  CHECK(FileBytes() == (1024 + 2 * 192 + 512) << 10);
+  CHECK(FileBytes() == (1024 + 2 * 192 + 512 + 384) << 10);
   reserve.Resize(0, 0);
   CHECK(FileBytes() == 512 << 10);
 }
