@@ -36,13 +36,7 @@ WHERE (stored.topic, stored.partition, stored.next_offset)
 
 void OffsetsTable::Initialize(const TaskContext& context) {
   context_ = context;
-  claim_.Request({.kind = "inbox",
-                  .name = name_,
-                  .owner = context.lineage,
-                  .table = kOffsetsTable,
-                  .connector = context.name,
-                  .knows_position = context.has_position,
-                  .is_adopting = context.is_adopting});
+  claim_.Request(RequestOf(context, "inbox", name_, kOffsetsTable));
 }
 
 absl::StatusOr<std::vector<TopicPartitionOffset>> OffsetsTable::Open(SqlConnection& database) {
@@ -128,7 +122,8 @@ absl::StatusOr<std::vector<TopicPartitionOffset>> OffsetsTable::Read(
 }
 
 bool OffsetsTable::IsOurs(const TopicPartitionOffset& stored) const {
-  return stored.metadata.empty() || stored.metadata == context_.topic_id(stored.topic);
+  return stored.metadata.empty() || context_.topic_id == nullptr ||
+         stored.metadata == context_.topic_id(stored.topic);
 }
 
 }  // namespace eventlog::inline v1::internal

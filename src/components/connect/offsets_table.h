@@ -21,7 +21,9 @@ class OffsetsTable {
  public:
   enum class Dialect { kSqlite, kPostgres };
 
-  OffsetsTable(Dialect dialect, std::string name) : dialect_(dialect), name_(std::move(name)) {}
+  OffsetsTable(Dialect dialect, std::string name) : dialect_(dialect), name_(std::move(name)) {
+    Initialize({});  // a check of the connection opens the task without a log
+  }
 
   void Initialize(const TaskContext& context);
   const Claim& claim() const { return claim_; }

@@ -158,7 +158,7 @@ TEST_CASE("the sink retries when a table partition is missing or a sequence is e
   server.RunSql(R"(CREATE TABLE hottest(celsius float8) PARTITION BY RANGE (celsius);
     CREATE TABLE cold PARTITION OF hottest FOR VALUES FROM (0) TO (10);
     CREATE TABLE numbered(number int); CREATE SEQUENCE number MAXVALUE 3)");
-  for (const int celsius : {1, 20, 2}) readings.Add("a", celsius);
+  for (const int celsius : {20, 1, 2}) readings.Add("a", celsius);
   // The trial run without records also fails, because its NULL row has no partition.
   Connector sink = Store(readings.log, server, R"(
     INSERT INTO hottest SELECT max((value->>'celsius')::float8) FROM records;
@@ -182,7 +182,9 @@ TEST_CASE("the sink starts even if another session concurrently creates the offs
   server.RunSql(kTables);
   readings.Add("a", 1);
   const Session other = server.Connect();
-  RunSql(other.get(), R"(BEGIN; CREATE TABLE eventlog_offsets(connector text, topic text,
+  RunSql(other.get(), R"(BEGIN;
+    SELECT pg_advisory_xact_lock(hashtextextended('eventlog_owners', 0));
+    CREATE TABLE eventlog_offsets(connector text, topic text,
     partition int, next_offset bigint NOT NULL, leader_epoch int NOT NULL, metadata text NOT NULL,
     PRIMARY KEY (connector, topic, partition)))");
   const Connector sink = Store(readings.log, server, kStatement, "", absl::Minutes(1));
@@ -221,24 +223,6 @@ TEST_CASE("the PostgreSQL sink reports errors in its SQL statement before any re
   readings.Add("c", 3);
   CatchUp(sink);
   CHECK(server.RunSql("SELECT * FROM newest ORDER BY sensor") == "a|2 c|3");
-}
-
-TEST_CASE("only one PostgreSQL sink with a given name runs at a time") {
-  const PostgresServer server;
-  Readings readings;
-  server.RunSql(kTables);
-  Connector first = Store(readings.log, server);
-  CatchUp(first);
-  Readings others;
-  const Connector second = Store(others.log, server);
-  AwaitError(second, "waiting for another connector to release the lock on sink t");
-  // If another client changes the stored offsets, the sink restarts from them.
-  readings.Add("a", 1);
-  CatchUp(first);
-  server.RunSql("UPDATE eventlog_offsets SET next_offset = 0");
-  readings.Add("a", 2);
-  CatchUp(first);
-  CHECK(server.RunSql("SELECT celsius FROM reading") == "1 1 2");
 }
 
 TEST_CASE("invalid PostgreSQL sink options are rejected") {

@@ -71,7 +71,9 @@ def postgres_server() -> Iterator[str]:
     if not (found := sorted(Path("/usr/lib/postgresql").glob("*/bin/postgres"))):
         pytest.skip("needs PostgreSQL")
     user = "postgres" if os.getuid() == 0 else None  # it does not run as root
-    with tempfile.TemporaryDirectory() as folder:
+    # Each database has hundreds of files, which take a second to delete from a disk.
+    has_room = os.path.isdir("/dev/shm") and shutil.disk_usage("/dev/shm").free > 4 << 30
+    with tempfile.TemporaryDirectory(dir="/dev/shm" if has_room else None) as folder:
         if user is not None:
             shutil.chown(folder, user)
 

@@ -3,6 +3,7 @@
 src/components/connect/claim.cc makes the same decisions.
 """
 
+import os
 from enum import Enum, auto
 from typing import NamedTuple
 
@@ -48,7 +49,7 @@ class ClaimRow:
     def fence(self) -> Stored | None:
         """Reads a row that is expected to exist."""
         rows = self._link.execute(_READ.format(claims=self._claims), **self._key)
-        return Stored(*rows[0]) if rows else None
+        return Stored(*map(os.fsdecode, rows[0])) if rows else None  # sqlite3 may be set to return bytes
 
     def write(self, owner: str, detail: str = "") -> None:
         if not self._claims.exists(self._link):  # IF NOT EXISTS would need the privilege to create tables
