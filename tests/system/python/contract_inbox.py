@@ -55,7 +55,7 @@ class Shop:
         self.directory = directory
         self.database = database
         self.log = eventlog.open(directory)
-        processes.callback(lambda: self.log.close())
+        processes.callback(self.log.close)
 
     def other(self, directory: Path, database: Database) -> "Shop":
         return Shop(self._command, self._processes, directory, database)
@@ -98,7 +98,9 @@ def stop(process: Process) -> None:
 
 @pytest.fixture(params=["cpp", "python"])
 def shop(request: pytest.FixtureRequest, processes: Processes, directory: Path, database: Database) -> Iterator[Shop]:
-    command = [os.environ.get("EVENTLOG_INBOX_PEER", "")] if request.param == "cpp" else [sys.executable, "-c", PYTHON_PEER]
+    command = (
+        [os.environ.get("EVENTLOG_INBOX_PEER", "")] if request.param == "cpp" else [sys.executable, "-c", PYTHON_PEER]
+    )
     if not command[0]:
         pytest.skip("needs inbox_peer")
     shop = Shop(command, processes, directory, database)
@@ -119,7 +121,10 @@ def test_a_rejected_record_is_a_dead_letter(shop: Shop) -> None:
     shop.start()
     shop.await_items("a c")
     letters = shop.log.read("billing.dead-letters")
-    assert [(letter.text, letter.headers["__dlq.errors.offset"]) for letter in letters] == [("bad", b"1"), ("bad", b"3")]
+    assert [(letter.text, letter.headers["__dlq.errors.offset"]) for letter in letters] == [
+        ("bad", b"1"),
+        ("bad", b"3"),
+    ]
 
 
 def test_a_failing_record_is_named_and_holds_back_only_its_partition(shop: Shop) -> None:
@@ -171,7 +176,7 @@ def test_a_restored_log_continues_unless_it_has_lost_applied_records(
     shop.log.close()
     shutil.rmtree(shop.directory)
     eventlog.restore(tmp_path / "backup", shop.directory)
-    shop.log = eventlog.open(shop.directory)
+    shop = shop.other(shop.directory, shop.database)
     shop.order("c", "d")
     shop.start()
     assert shop.await_error().reason == "LOG_TRUNCATED"

@@ -312,7 +312,10 @@ def test_a_trace_continues_through_an_inbox(frozen: Log, tmp_path: Path, handler
         uninstrument()
     [span] = spans
     assert (span.parent or span.links[0].context).span_id == request.get_span_context().span_id
-    assert (span.attributes["messaging.operation.name"], span.attributes["error.type"]) == ("process", "eventlog.Reject")
+    assert (span.attributes["messaging.operation.name"], span.attributes["error.type"]) == (
+        "process",
+        "eventlog.Reject",
+    )
 
 
 def test_an_application_can_be_imported_in_memory_and_its_tasks_fail_a_test(tmp_path: Path) -> None:

@@ -166,7 +166,9 @@ def test_an_inbox_stops_if_a_handler_continues_outside_its_transaction(
     shop: eventlog.Log, new_client: Callable[..., Client]
 ) -> None:
     client = new_client("psycopg2")
-    inbox = shop.inbox("billing", "orders", database=client.argument, apply=lambda db, _: db.cursor().execute("ROLLBACK"))
+    inbox = shop.inbox(
+        "billing", "orders", database=client.argument, apply=lambda db, _: db.cursor().execute("ROLLBACK")
+    )
     eventually(lambda: inbox.error)
     assert shop.health()["billing"].state == "stopped" and "ended its transaction" in str(inbox.error)
 
@@ -200,7 +202,9 @@ def test_an_engine_in_autocommit_mode_has_transactions(
 
 
 @pytest.mark.parametrize("factory", ["function", "binds", "async"])
-def test_a_session_factory_chooses_the_class(shop: eventlog.Log, new_client: Callable[..., Client], factory: str) -> None:
+def test_a_session_factory_chooses_the_class(
+    shop: eventlog.Log, new_client: Callable[..., Client], factory: str
+) -> None:
     sqlmodel, orm = pytest.importorskip("sqlmodel"), pytest.importorskip("sqlalchemy.orm")
     client, failures = new_client("postgresql+asyncpg" if factory == "async" else "postgresql+psycopg"), ["c"]
 
@@ -210,13 +214,14 @@ def test_a_session_factory_chooses_the_class(shop: eventlog.Log, new_client: Cal
     class Invoices(Base, table=True):  # type: ignore[call-arg]
         item: str = sqlmodel.Field(primary_key=True)
 
-    sessions = {
+    factories: dict[str, Callable[[], Any]] = {
         "function": lambda: lambda: sqlmodel.Session(client.argument),
         "binds": lambda: orm.sessionmaker(class_=sqlmodel.Session, binds={Invoices: client.argument}),
         "async": lambda: pytest.importorskip("sqlalchemy.ext.asyncio").async_sessionmaker(
             client.argument, class_=pytest.importorskip("sqlmodel.ext.asyncio.session").AsyncSession
         ),
-    }[factory]()
+    }
+    sessions = factories[factory]()
 
     async def bill(session: Any, order: eventlog.Record) -> None:
         assert len((await resolve(session.exec(sqlmodel.select(Invoices)))).all()) == order.offset
@@ -237,11 +242,11 @@ def test_an_async_database_needs_an_async_handler(shop: eventlog.Log, new_client
 
 @pytest.mark.parametrize("handler", ["apply", "apply_page"])
 def test_rejections_cost_a_bounded_number_of_calls(tmp_path: Path, handler: str) -> None:
-    database, calls = new_sqlite(tmp_path / "shop.db"), []
+    database = new_sqlite(tmp_path / "shop.db")
+    calls: list[eventlog.Record] = []
     database.sql("CREATE TABLE invoices(item)")
 
     def bill(connection: Any, orders: Any) -> None:
-        connection.execute("SELECT 1")
         for order in (page := orders if handler == "apply_page" else [orders]):
             connection.execute("INSERT INTO invoices VALUES (?)", [order.offset])
         calls.extend(page)
@@ -296,7 +301,7 @@ class Proxy:
         url = urlsplit(database.url)
         self.database = Database(f"postgresql://{url.path}?host={folder}&user=shop")
         self._server = f"{dict(parse_qsl(url.query))['host']}/.s.PGSQL.5432"
-        self.listener = socket.create_server(f"{folder}/.s.PGSQL.5432", family=socket.AF_UNIX)  # type: ignore[arg-type]
+        self.listener = socket.create_server(f"{folder}/.s.PGSQL.5432", family=socket.AF_UNIX)
         self._pairs: list[tuple[socket.socket, socket.socket]] = []
         threading.Thread(target=self._accept, daemon=True).start()
 
