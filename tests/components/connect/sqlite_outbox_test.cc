@@ -337,7 +337,8 @@ TEST_CASE("text from a UTF-16 database is stored in the log as UTF-8") {
   CHECK(records[1].value() == "42");
 }
 
-TEST_CASE("a log in memory discards the SQLite rows of its predecessor") {
+TEST_CASE("a log in memory discards the SQLite rows of its predecessor",
+          "[not-guest][not-leader]") {
   World world;
   SqliteOutbox first = world.Open();
   for (const char* value : {"a", "b"}) {
