@@ -37,7 +37,7 @@ class ConnectorRunner final : public CountedConnector, private Supervised {
  private:
   absl::Status Join(StepResult* result) override;
   bool HoldsName() override { return has_joined_ && !HasLostName(); }
-  absl::Status Step(const StepRequest& request, StepResult* result) override;
+  absl::Status Step(const StepRequest& request, StepResult* result) override EVENTLOG_LOCKS(mutex_);
   void Observe(const RunStatus& status) override;
   absl::Status Leave() override;
   void WakeReader() override { transfer_->WakeReader(); }

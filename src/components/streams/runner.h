@@ -41,7 +41,8 @@ class Runner final : private internal::Supervised {
  private:
   absl::Status Join(internal::StepResult* result) override;
   bool HoldsName() override { return wakeup_consumer_.CheckMembership().ok(); }
-  absl::Status Step(const internal::StepRequest& request, internal::StepResult* result) override;
+  absl::Status Step(const internal::StepRequest& request, internal::StepResult* result) override
+      EVENTLOG_LOCKS(mutex_);
   absl::Status Leave() override;
   void WakeReader() override { wakeup_consumer_.Wakeup(); }
 

@@ -11,6 +11,7 @@ set(targets
   checkpoint.cc
   compressed_section.cc
   event_headers.cc
+  health_report.cc
   job_id.cc
   journal.cc
   journal_list.cc

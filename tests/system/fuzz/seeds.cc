@@ -14,6 +14,7 @@
 #include "format/change.h"
 #include "format/compression.h"
 #include "format/journal_list.h"
+#include "format/runner_notes.h"
 #include "format/watermark_note.h"
 #include "replication/messages.h"
 #include "support/batch_factory.h"
@@ -263,6 +264,17 @@ void AddOffsetCommits(SeedMaker* seeds) {
                                    {std::string(200, 'g'), std::string(41, 't'), 7}));
 }
 
+void AddHealthReports(SeedMaker* seeds) {
+  const std::string stuck = internal::EncodeHealthNote(
+      {{"", "inbox", HealthReport::State::kRetrying, "why", "CONFLICT", {{"t", 2, 7, 3}, {}}}, 5});
+  seeds->Of("health_report")
+      .Add("cut", stuck.substr(0, stuck.size() - 1))
+      .Add("extended", stuck + "x")
+      .Add("newer", "\2" + stuck.substr(1))
+      .Add("running", internal::EncodeHealthNote({}))
+      .Add("stuck", stuck);
+}
+
 void AddShareStates(SeedMaker* seeds) {
   const auto input = [](const std::vector<internal::ShareRange>& ranges) {
     const std::string key = EncodeShareStateKey(internal::FixtureShareKey());
@@ -414,6 +426,7 @@ std::map<std::string, Corpus> Seeds() {
   AddSegments(&seeds);
   AddJournals(&seeds);
   AddOffsetCommits(&seeds);
+  AddHealthReports(&seeds);
   AddShareStates(&seeds);
   AddReplicas(&seeds);
   AddSessions(&seeds);
