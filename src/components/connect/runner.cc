@@ -113,20 +113,26 @@ absl::Status ConnectorRunner::Open() {
   if (needs_lineage) EVENTLOG_RETURN_IF_ERROR(lineage);
   context.lineage = lineage.value_or("");
   EVENTLOG_ASSIGN_OR_RETURN(context.is_adopting, IsAdopting(*log_, name_));
-  EVENTLOG_ASSIGN_OR_RETURN(context.offsets, log_->CommittedOffsets(name_));
-  std::erase_if(context.offsets,
-                [](const auto& offset) { return offset.topic == kSinkStateTopic; });
-  EVENTLOG_ASSIGN_OR_RETURN(const std::string position, StoredPosition(&log_, name_));
-  context.has_position =
-      !position.empty() ||
-      std::any_of(context.offsets.begin(), context.offsets.end(),
-                  [this](const auto& offset) { return IsPastLogStart(*log_, offset); });
+  // In a read-only log, the group belongs to a connector of the writer, with another target.
+  if (!log_.is_read_only()) EVENTLOG_RETURN_IF_ERROR(LoadPosition(&context));
   context.topic_id = [this](const std::string& topic) {
     return log_->DescribeTopic(topic).value_or(TopicDescription()).topic_id;
   };
   task_->Initialize(context);
   EVENTLOG_RETURN_IF_ERROR(transfer_->Open(&member_));
   return context.is_adopting ? EndAdoption(*log_, name_) : absl::OkStatus();
+}
+
+absl::Status ConnectorRunner::LoadPosition(TaskContext* context) {
+  EVENTLOG_ASSIGN_OR_RETURN(context->offsets, log_->CommittedOffsets(name_));
+  std::erase_if(context->offsets,
+                [](const auto& offset) { return offset.topic == kSinkStateTopic; });
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string position, StoredPosition(&log_, name_));
+  context->has_position =
+      !position.empty() ||
+      std::any_of(context->offsets.begin(), context->offsets.end(),
+                  [this](const auto& offset) { return IsPastLogStart(*log_, offset); });
+  return absl::OkStatus();
 }
 
 void ConnectorRunner::Disconnect() {

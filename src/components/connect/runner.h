@@ -49,6 +49,7 @@ class ConnectorRunner final : public CountedConnector, private Supervised {
   }
   absl::Status OpenAndMove(absl::Duration wait, MoveResult* moved);
   absl::Status Open();
+  absl::Status LoadPosition(TaskContext* context);
   void Disconnect();
   absl::Duration MaxBackoffAfter(const absl::Status& error) const;
   void RecordProgress(const MoveResult& moved) EVENTLOG_LOCKS(mutex_);

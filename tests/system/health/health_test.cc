@@ -60,7 +60,7 @@ struct SinkWithClock {
 
 TEST_CASE("every process sees on which event a projection is stuck, and that it has recovered") {
   TwoProcesses processes;
-  const Log reader = ReaderOf(processes.place.directory());
+  Log reader = ReaderOf(processes.place.directory());
   const EventStore store = Must(EventStore::Open(processes.log, "events"));
   std::atomic<bool> is_fixed = false;
   const auto apply = [&](const EventView& event, WriteBatch& /*batch*/) {
@@ -74,6 +74,7 @@ TEST_CASE("every process sees on which event a projection is stuck, and that it 
   for (const char* data : {"good", "bad", "good"}) Must(store.Append({{"s", "T", data}}));
   REQUIRE(Eventually([&] { return !view.Describe().error.ok(); }));
   processes.FailOverIfSuccessor();
+  Must(reader.RunMaintenance());  // a periodic refresh may have the report, but not the last event
   for (const Log* log : std::vector<const Log*>{&processes.log, &processes.other, &reader}) {
     REQUIRE(Eventually([&] {
       const std::vector<RunnerHealth> all = Must(DescribeHealth(*log));
@@ -88,7 +89,7 @@ TEST_CASE("every process sees on which event a projection is stuck, and that it 
     CHECK(health.report.records[0].topic == "events");
     CHECK(health.report.records[0].offset == 1);
     CHECK(health.since >= before);
-    CHECK(health.lag == 2);
+    CHECK(health.lag.value_or(-1) == 2);
     const Samples samples = PrometheusReader::Read(PrometheusText(*log));
     CHECK(samples.at(R"(eventlog_runner_stuck{runner="view",kind="view"})") == 1);
     CHECK(samples.contains(

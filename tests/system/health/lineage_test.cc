@@ -182,5 +182,26 @@ TEST_CASE("a running connector reopens to adopt, and the request lasts until tha
   CHECK(!Must(IsAdopting(log, "sink")));
 }
 
+TEST_CASE("a sink on a read-only log ignores the position of the writer's sink with its name") {
+  const TempDir root;
+  Log log = OpenLog({.directory = root / "log"});
+  Must(Must(log.OpenTopic("t")).Append({.value = "a"}));
+  std::vector<TaskContext> contexts;
+  const auto copy = [&contexts](Log& from) {
+    Target target;
+    target.offsets.emplace();
+    Must(Must(Connector::Start(from, std::make_unique<ContextKeepingSink>(&target, &contexts),
+                               {.name = "sink", .topics = {"t"}}))
+             .CatchUp(kLong));
+  };
+  copy(log);
+  Log reader = OpenLog({.directory = root / "log", .open_mode = OpenMode::kReadOnly});
+  copy(reader);
+  REQUIRE(contexts.size() == 2);
+  CHECK(contexts[1].lineage == contexts[0].lineage);
+  CHECK(!contexts[1].has_position);
+  CHECK(contexts[1].offsets.empty());
+}
+
 }  // namespace
 }  // namespace eventlog::test
