@@ -60,7 +60,7 @@ struct SinkWithClock {
 
 TEST_CASE("every process sees on which event a projection is stuck, and that it has recovered") {
   TwoProcesses processes;
-  Log reader = ReaderOf(processes.place.directory());
+  const Log reader = ReaderOf(processes.place.directory());
   const EventStore store = Must(EventStore::Open(processes.log, "events"));
   std::atomic<bool> is_fixed = false;
   const auto apply = [&](const EventView& event, WriteBatch& /*batch*/) {
@@ -74,11 +74,12 @@ TEST_CASE("every process sees on which event a projection is stuck, and that it 
   for (const char* data : {"good", "bad", "good"}) Must(store.Append({{"s", "T", data}}));
   REQUIRE(Eventually([&] { return !view.Describe().error.ok(); }));
   processes.FailOverIfSuccessor();
-  Must(reader.RunMaintenance());  // a periodic refresh may have the report, but not the last event
   for (const Log* log : std::vector<const Log*>{&processes.log, &processes.other, &reader}) {
     REQUIRE(Eventually([&] {
       const std::vector<RunnerHealth> all = Must(DescribeHealth(*log));
-      return !all.empty() && all[0].report.state == Reported::kRetrying;
+      // A read-only log hides the newest write until it knows that the write is synced.
+      return !all.empty() && all[0].report.state == Reported::kRetrying &&
+             (log != &reader || all[0].lag == 2);
     }));
     const RunnerHealth health = OnlyRunner(*log);
     CHECK(health.is_stuck);
