@@ -28,6 +28,9 @@ namespace eventlog::inline v1 {
 //   eventlog_connector_records_total and eventlog_connector_dead_letters_total count from the
 //   connector's start. An active outbox also has eventlog_connector_backlog, its pending rows, and
 //   eventlog_connector_backlog_age_seconds, the age of the oldest.
+// - eventlog_runner_stuck{runner,kind}: RunnerHealth::is_stuck, for the runners of all processes.
+//   eventlog_runner_state_seconds{runner,state,reason} is the age of the state, and
+//   eventlog_runner_failing_offset{runner,topic,partition} the first record that blocks a runner.
 // - eventlog_poisoned: 1 while appends fail until Log::Reopen, otherwise 0.
 // - eventlog_storage_errors_total{kind}: a counter of the errors since Log::Open, in calls and in
 //   background tasks. `kind` is `disk_full` or `io` for failed file operations, and `corruption`
