@@ -219,6 +219,7 @@ class BackendTest(TestCase):
             ({"in_memory": "no"}, "must be True, False or None"),
             ({"priorities": {"other": range(1, 5)}}, "not in QUEUES"),
             ({"priorities": {"urgent": range(5), "default": range(4, 9)}}, "priority 4 to two queues"),
+            ({"relay": False}, "must be True, or False together with 'database'"),
             ({"queues": []}, "must list the queues"),
         ]:
             with self.subTest(options), with_options(**options):
@@ -231,7 +232,6 @@ class BackendTest(TestCase):
             ({"time_limit": -1}, "OPTIONS: time_limit must be"),
             ({"imports": ["missing"]}, "OPTIONS: No module named 'missing'"),
             ({"directory": __file__}, "OPTIONS: .* is not a directory"),
-            ({"relay": False}, "must be True, or False together with 'database'"),
             ({"keep": "1d"}, "OPTIONS: keep must be a timedelta"),
             ({"tasks": {"shop.tasks.note": {"cron": "61 * * * *"}}}, "shop.tasks.note: .*bad minute"),
             ({"tasks": {"shop.tasks.add": {"every": 60}}}, "shop.tasks.add: a scheduled task receives no arguments"),
