@@ -22,7 +22,7 @@ from eventlog._topics.topic import log_of
 from processes import LONG, Process, Processes, eventually
 from test_pages import Terminal, free_port, listens, read
 
-pytestmark = pytest.mark.skipif(not find_spec("django") or not find_spec("django_tasks"), reason="needs the extra")
+pytestmark = pytest.mark.skipif(not find_spec("django"), reason="needs the extra")
 
 ABORTED = "eventlog.django.TaskAborted"
 
@@ -66,7 +66,7 @@ class Project:
 
 def frameworks() -> list[str]:
     """The first one is what a new project with this version of Django uses."""
-    return ["django.tasks", "django_tasks"] if find_spec("django") and find_spec("django.tasks") else ["django_tasks"]
+    return [name for name in ("django.tasks", "django_tasks") if find_spec("django") and find_spec(name)]
 
 
 @pytest.fixture
@@ -208,12 +208,12 @@ with transaction.atomic():
 """
 
 
-@pytest.mark.parametrize("mode", ["enqueue_on_commit", "sqlite", "postgres"])
+@pytest.mark.parametrize("mode", ["no outbox", "sqlite", "postgres"])
 def test_a_job_is_part_of_its_transaction(
     project: Project, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch, mode: str
 ) -> None:
     """With a database, the process exits directly after the commit."""
-    monkeypatch.setenv("TASK_OPTIONS", json.dumps({mode: True} if "commit" in mode else {"database": "default"}))
+    monkeypatch.setenv("TASK_OPTIONS", json.dumps({} if mode == "no outbox" else {"database": "default"}))
     if mode == "postgres":
         name, server = new_postgres(request.getfixturevalue("postgres")).url.rpartition("///")[2].split("?")
         monkeypatch.setenv("POSTGRES", f"name={name}&{server}")
@@ -228,6 +228,41 @@ def test_a_job_is_part_of_its_transaction(
         "django", "shell", "-c", f"from shop.tasks import *; add.get_result({dropped!r})"
     ).finish()
     assert code == 1 and "TaskResultDoesNotExist" in output
+
+
+ENQUEUE_IN_TWO_DATABASES = """
+import itertools
+from django.db import transaction
+from shop.tasks import *
+for outer, inner in itertools.permutations(["default", "stock"]):
+    for rolled_back in (outer, inner, None):
+        with transaction.atomic(outer):
+            with transaction.atomic(inner):
+                query.enqueue(f"SELECT {int(rolled_back is None)}")
+                transaction.set_rollback(rolled_back == inner, inner)
+            transaction.set_rollback(rolled_back == outer, outer)
+with transaction.atomic("stock"):
+    query.enqueue("SELECT 1")
+"""
+
+
+@pytest.mark.parametrize("options", [{}, {"database": "default"}], ids=["no outbox", "outbox"])
+def test_a_job_runs_only_if_all_databases_commit(
+    project: Project, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, options: dict[str, str]
+) -> None:
+    monkeypatch.setenv("TASK_OPTIONS", json.dumps(options))
+    project.manage("migrate")
+    project.manage("shell", "-v", "0", "-c", ENQUEUE_IN_TWO_DATABASES)
+    project.manage("eventlog_worker", "--burst")
+    with eventlog.open(tmp_path / "jobs") as log:
+        assert [json.loads(job.value)[0] for job in log.read("django.default")] == [["SELECT 1"]] * 3
+
+
+def test_a_job_is_refused_if_django_would_not_report_its_commit(project: Project) -> None:
+    start = "from django.db import transaction; from shop.tasks import *; transaction.set_autocommit(False, 'stock')\n"
+    for enqueue in ("add.enqueue(1, 2)", "with transaction.atomic('stock'): add.enqueue(1, 2)"):
+        code, output = project.start("django", "shell", "-c", start + enqueue).finish()
+        assert code == 1 and "cannot wait for the database 'stock', whose autocommit is off" in output
 
 
 ENQUEUE_AFTER_A_READ = """

@@ -1,53 +1,105 @@
-"""Jobs that wait in memory until the caller's transaction commits.
+"""Jobs that wait in memory until the caller's transactions commit.
 
-Django's list of commit callbacks holds them, because it drops those of a savepoint that is rolled back.
+Django's lists of commit callbacks hold them, because it drops those of a transaction or savepoint that is rolled back.
+A job has a callback in each database that it waits for.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from typing import Any
 
-from django.db import connections, transaction
+from django.db import connections
+from django.db.transaction import TransactionManagementError
 
 from eventlog import Record
 from eventlog._jobs.call import DeferredJob
 
 
+class _WaitingJob:
+    def __init__(self, job: DeferredJob, store: Callable[[], None], outbox_alias: str | None) -> None:
+        self.job = job
+        self.callbacks: dict[str, _Callback] = {}  # of the databases that have not committed yet
+        self._store = store
+        self._outbox_alias = outbox_alias
+
+    def end_wait(self, alias: str) -> None:
+        if self.callbacks.pop(alias, None) is not None and (not self.callbacks or self._joins_transaction()):
+            self.callbacks.clear()
+            self._store()
+
+    def is_pending(self) -> bool:
+        """False once the job is stored, or one of its transactions is rolled back."""
+        return bool(self.callbacks) and all(each in _callbacks_of(alias) for alias, each in self.callbacks.items())
+
+    def _joins_transaction(self) -> bool:
+        return self.callbacks.keys() == {self._outbox_alias} and self.is_pending()
+
+
 class _Callback:
-    def __init__(self, owner: "OnCommit", job: DeferredJob, on_stored: Callable[[], None]) -> None:
+    def __init__(self, owner: "OnCommit", waiting: _WaitingJob, alias: str) -> None:
         self.__qualname__ = "eventlog.django.enqueue"  # Django logs this after an error
         self.owner = owner
-        self.job: DeferredJob | None = job  # None once it is stored
-        self._on_stored = on_stored
+        self.waiting = waiting
+        self._alias = alias
 
     def __call__(self) -> None:
-        job, self.job = self.job, None
-        if job is not None:
-            job.put()
-            self._on_stored()
+        self.waiting.end_wait(self._alias)
 
 
 class OnCommit:
     """The transaction of a `TestCase` never commits, so it does not count."""
 
-    def __init__(self, alias: str) -> None:
-        self._alias = alias
+    def __init__(self, aliases: Iterable[str] | None, outbox_alias: str | None) -> None:
+        """aliases: the databases to wait for; None for all. A job joins the transaction of its outbox's database."""
+        self._aliases = None if aliases is None else frozenset(aliases)
+        self._outbox_alias = outbox_alias
 
-    def is_in_transaction(self) -> bool:
-        return any(not getattr(block, "_from_testcase", False) for block in connections[self._alias].atomic_blocks)
+    def must_wait(self) -> bool:
+        """Raises `TransactionManagementError` if Django would not report the commit."""
+        others = [each for each in self._connections() if each.alias != self._outbox_alias]
+        if manual := [each.alias for each in others if _has_manual_transaction(each)]:
+            raise TransactionManagementError(
+                f"a task cannot wait for the database {manual[0]!r}, whose autocommit is off: use `atomic` instead, "
+                "or set the backend's option 'database', or 'enqueue_on_commit' to False"
+            )
+        return any(map(_is_in_atomic_block, others))
 
-    def add(self, job: DeferredJob, on_stored: Callable[[], None]) -> None:
-        transaction.on_commit(_Callback(self, job, on_stored), using=self._alias)
+    def add(self, job: DeferredJob, store: Callable[[], None]) -> None:
+        waiting = _WaitingJob(job, store, self._outbox_alias)
+        for connection in filter(_is_in_atomic_block, self._connections()):
+            waiting.callbacks[connection.alias] = callback = _Callback(self, waiting, connection.alias)
+            connection.on_commit(callback)
 
     def flush(self) -> None:
         """In a `TestCase`, stores the jobs of the application's finished transactions."""
-        for callback in [] if self.is_in_transaction() else self._callbacks():
-            callback()
+        if not any(map(_is_in_atomic_block, self._connections())):
+            for callback in self._callbacks():
+                callback()
 
     def find(self, topic: str, key: str) -> Record | None:
-        """Returns a job of the calling thread's open transaction."""
+        """Returns a job of the calling thread's open transactions."""
         self.flush()
-        jobs = (callback.job for callback in self._callbacks())
-        return next((job.record() for job in jobs if job and (job.topic.name, job.key) == (topic, key)), None)
+        waiting = (callback.waiting for callback in self._callbacks())
+        found = next((each for each in waiting if (each.job.topic.name, each.job.key) == (topic, key)), None)
+        return found.job.record() if found is not None and found.is_pending() else None
+
+    def _connections(self) -> list[Any]:
+        opened = connections.all(initialized_only=True)
+        return [each for each in opened if self._aliases is None or each.alias in self._aliases]
 
     def _callbacks(self) -> list[_Callback]:
-        functions = (entry[1] for entry in connections[self._alias].run_on_commit)
+        functions = (function for each in self._connections() for function in _callbacks_of(each.alias))
         return [function for function in functions if isinstance(function, _Callback) and function.owner is self]
+
+
+def _callbacks_of(alias: str) -> list[object]:
+    return [entry[1] for entry in connections[alias].run_on_commit]
+
+
+def _is_in_atomic_block(connection: Any) -> bool:
+    return any(not getattr(block, "_from_testcase", False) for block in connection.atomic_blocks)
+
+
+def _has_manual_transaction(connection: Any) -> bool:
+    if connection.in_atomic_block:
+        return not connection.commit_on_exit
+    return connection.connection is not None and not connection.autocommit

@@ -132,13 +132,11 @@ def _is_under_test() -> bool:
 
 
 def _transaction_options(options: Mapping[str, Any], where: str) -> tuple[bool, str | None, bool]:
-    on_commit, database = options.get("enqueue_on_commit", False), options.get("database")
+    on_commit, database = options.get("enqueue_on_commit", True), options.get("database")
     if not isinstance(on_commit, bool):
         raise ImproperlyConfigured(f"{where}['enqueue_on_commit'] must be True or False, not {on_commit!r}")
     if database is not None and (not isinstance(database, str) or database not in settings.DATABASES):
         raise ImproperlyConfigured(f"{where}['database'] must be a key of DATABASES, not {database!r}")
-    if on_commit and database is not None:
-        raise ImproperlyConfigured(f"{where} needs only one of 'enqueue_on_commit' and 'database'")
     if not isinstance(relay := options.get("relay", True), bool) or (not relay and database is None):
         raise ImproperlyConfigured(f"{where}['relay'] must be True, or False together with 'database', not {relay!r}")
     return on_commit, database, relay

@@ -58,11 +58,11 @@ class Store:
         self._is_bursting = False
         self._unimportable: set[str] = set()
         self._outbox: eventlog.Outbox | None = None
-        self._on_commit: OnCommit | None = None
         # A test's database changes are never committed, so no relay could read them.
-        if options.enqueue_on_commit or (options.database is not None and options.uses_memory()):
-            self._on_commit = OnCommit(options.database or DEFAULT_DB_ALIAS)
-            self._log_state.pending_jobs.append(self._on_commit.find)
+        self._outbox_alias = None if options.uses_memory() else options.database
+        only = [] if options.database is None else [options.database]
+        self._on_commit = OnCommit(None if options.enqueue_on_commit else only, self._outbox_alias)
+        self._log_state.pending_jobs.append(self._on_commit.find)
 
     @staticmethod
     def of(alias: str, options: Options, *, anew: bool = False, now: datetime | None = None) -> "Store":
@@ -83,18 +83,17 @@ class Store:
 
     def outbox(self) -> eventlog.Outbox | None:
         """Starts the relay on first use. None unless jobs go through an outbox."""
-        if self.options.database is None or self._on_commit is not None:
+        if self._outbox_alias is None:
             return None
         with _lock():
             if self._outbox is None:
-                self._outbox = self.log.outbox(connections[self.options.database], relay=self.options.relay)
+                self._outbox = self.log.outbox(connections[self._outbox_alias], relay=self.options.relay)
             return self._outbox
 
     def prepare_to_read(self) -> None:
         """Makes the jobs of committed transactions visible."""
         self.outbox()
-        if self._on_commit is not None:
-            self._on_commit.flush()
+        self._on_commit.flush()
 
     @contextmanager
     def bursting(self) -> Iterator[None]:
@@ -114,12 +113,12 @@ class Store:
         on_enqueued: Callable[[str], None],
     ) -> str:
         """Returns the job's ID. Passes it to `on_enqueued` once the job is in the log or in the outbox."""
-        if (outbox := self.outbox()) is not None:
-            id = outbox.put(connections[self.options.database or DEFAULT_DB_ALIAS], task, *args, **kwargs).id
-        elif self._on_commit is not None and self._on_commit.is_in_transaction():
+        if self._on_commit.must_wait():
             job = DeferredJob(call_of(task, tuple(args), kwargs))
-            self._on_commit.add(job, lambda: on_enqueued(job.key))
+            self._on_commit.add(job, partial(self._store_deferred, job, on_enqueued))
             return job.key
+        if (outbox := self.outbox()) is not None:
+            id = outbox.put(connections[self._outbox_alias or DEFAULT_DB_ALIAS], task, *args, **kwargs).id
         else:
             self.prepare_to_read()  # keeps the order of the jobs
             id = task.put(*args, **kwargs).id
@@ -162,6 +161,16 @@ class Store:
                     raise
         raise TaskResultDoesNotExist(id)
 
+    def _store_deferred(self, job: DeferredJob, on_enqueued: Callable[[str], None]) -> None:
+        if (outbox := self.outbox()) is None:
+            job.put()
+        else:
+            connection = connections[self._outbox_alias or DEFAULT_DB_ALIAS]
+            outbox.append(
+                connection, job.topic.name, job.value, key=job.key, headers=job.headers, timestamp=job.timestamp
+            )
+        on_enqueued(job.key)
+
     def _home_of(self, task: "Task[..., Any]") -> str:
         return self.options.queue_for(task.queue_name, task.priority)
 
@@ -199,7 +208,10 @@ class Store:
 
     def _bind(self, task: "Task[..., Any]", queue_name: str) -> "Task[..., Any]":
         """Returns the task without the options of one call."""
-        return Task(func=task.func, backend=self._alias, queue_name=queue_name, takes_context=task.takes_context)
+        return Task(
+            func=task.func, backend=self._alias, queue_name=queue_name, takes_context=task.takes_context, priority=0,
+            run_after=None,
+        )  # fmt: skip
 
 
 def _check_needs_no_arguments(task: "Task[..., Any]") -> None:

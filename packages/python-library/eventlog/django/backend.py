@@ -55,7 +55,7 @@ class EventlogBackend(BaseTaskBackend):
         return outbox
 
     def enqueue(self, task: "Task[..., _T]", args: Sequence[Any], kwargs: Mapping[str, Any]) -> "TaskResult[_T]":
-        """Stores the job. Without the option 'database' or 'enqueue_on_commit', it ignores an open transaction."""
+        """Stores the job when the caller's open transactions commit, or immediately if there are none."""
         self.validate_task(task)
         result = new_result(task, args, kwargs, id="", status=TaskResultStatus.READY, enqueued_at=None)
         at = task.run_after

@@ -17,7 +17,10 @@ ROOT_URLCONF = "site_wsgi"
 ALLOWED_HOSTS = ["localhost"]
 SECRET_KEY = "for tests"
 TIME_ZONE = "Europe/Berlin"
-DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "db.sqlite3"}}
+DATABASES = {
+    "default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "db.sqlite3"},
+    "stock": {"ENGINE": "django.db.backends.sqlite3", "NAME": "stock.sqlite3"},
+}
 if server := dict(parse_qsl(os.environ.get("POSTGRES", ""))):
     DATABASES["default"] = {"ENGINE": "django.db.backends.postgresql", **{k.upper(): v for k, v in server.items()}}
 TASKS = {

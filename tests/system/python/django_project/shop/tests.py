@@ -5,6 +5,7 @@ import logging
 from datetime import UTC, datetime, timedelta
 from functools import partial
 from io import StringIO
+from itertools import permutations
 from typing import Any
 
 from asgiref.sync import async_to_sync
@@ -190,15 +191,14 @@ class BackendTest(TestCase):
         work(*results)
         self.assertEqual([result.return_value for result in results], [7, 7])
 
-    def test_only_on_commit_follows_a_rollback(self) -> None:
+    def test_a_commit_callback_can_enqueue(self) -> None:
         with self.captureOnCommitCallbacks(execute=True):
             with transaction.atomic():
-                note.enqueue("immediate")
                 transaction.on_commit(partial(note.enqueue, "rolled back"))
                 transaction.set_rollback(True)
             transaction.on_commit(partial(note.enqueue, "committed"))
         work()
-        self.assertEqual(calls, ["immediate", "committed"])
+        self.assertEqual(calls, ["committed"])
 
     def test_a_schedule_ticks_on_one_queue_in_the_time_zone_of_the_project(self) -> None:
         with with_options(tasks={"shop.tasks.note": {"cron": "0 4 * * *"}}):
@@ -261,8 +261,9 @@ class BackendTest(TestCase):
             self.assertRaisesRegex(RuntimeError, "needs a log in memory", backend.clear)
 
 
-@with_options(enqueue_on_commit=True)
 class OnCommitTest(TestCase):
+    databases = "__all__"
+
     def setUp(self) -> None:
         self.backend = tasks.task_backends["default"]
         self.backend.clear(now=NOON)
@@ -282,6 +283,26 @@ class OnCommitTest(TestCase):
         self.assertEqual((cancelled.status, self.backend.queue().job(kept.id).id), ("FAILED", kept.id))
         with self.assertRaises(exceptions.TaskResultDoesNotExist):
             dropped.refresh()
+
+    def test_a_job_waits_for_all_databases(self) -> None:
+        for outer, inner in permutations(["default", "stock"]):
+            with transaction.atomic(outer):
+                with transaction.atomic(inner):
+                    kept = add.enqueue(1, 2)
+                with transaction.atomic(inner):
+                    dropped = add.enqueue(1, 3)
+                    transaction.set_rollback(True, inner)
+                work(kept)
+                self.assertEqual(kept.status, "READY")
+                self.assertRaises(exceptions.TaskResultDoesNotExist, dropped.refresh)
+            work(kept)
+            self.assertEqual(kept.return_value, 3)
+            self.assertRaises(exceptions.TaskResultDoesNotExist, dropped.refresh)
+
+    def test_a_job_can_ignore_transactions(self) -> None:
+        with with_options(enqueue_on_commit=False), transaction.atomic("stock"):
+            add.enqueue(1, 2)
+            self.assertEqual(tasks.task_backends["default"].queue().counts().waiting, 1)
 
     def test_captured_callbacks_store_each_job_once(self) -> None:
         with self.captureOnCommitCallbacks(execute=True), transaction.atomic():
