@@ -16,8 +16,6 @@ from eventlog._base.errors import Conflict, logger
 from eventlog._base.per_process import PerProcess
 from eventlog._base.time import to_millis
 from eventlog._base.waiting import in_thread
-from eventlog._events import json_codec
-from eventlog._events.comparison import state_difference
 from eventlog._events.event import (
     CommandResult,
     Commit,
@@ -32,6 +30,8 @@ from eventlog._events.event import (
 )
 from eventlog._events.state_copy import StateImage
 from eventlog._events.store_state import Restart, StoreState, check_is_plain
+from eventlog._serialization import json_codec
+from eventlog._serialization.comparison import state_difference
 
 _S = TypeVar("_S")
 _Ts = TypeVarTuple("_Ts")

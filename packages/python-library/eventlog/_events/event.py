@@ -12,9 +12,9 @@ from eventlog import _core
 from eventlog._base.arguments import check_name, check_number
 from eventlog._base.errors import Error
 from eventlog._base.time import from_millis
-from eventlog._events import json_codec
-from eventlog._events.comparison import event_difference
 from eventlog._events.selection import Decorator, Tagged, Tags
+from eventlog._serialization import json_codec
+from eventlog._serialization.comparison import event_difference
 
 _T = TypeVar("_T")
 _T_co = TypeVar("_T_co", covariant=True)

@@ -12,7 +12,6 @@ from eventlog._base.time import Duration, to_seconds, to_timeout
 from eventlog._base.waiting import in_thread
 from eventlog._database.driver import Driver
 from eventlog._database.opening import Database, open_database
-from eventlog._events import json_codec
 from eventlog._events.aggregates import Aggregates, Definition
 from eventlog._events.checkpoints import Checkpoint
 from eventlog._events.event import (
@@ -36,6 +35,7 @@ from eventlog._events.store_state import StoreState, check_is_plain, to_command_
 from eventlog._events.subscription import Settings, Subscription
 from eventlog._events.transaction import Transaction, run_handler
 from eventlog._events.view_updater import Definition as ViewDefinition
+from eventlog._serialization import json_codec
 
 _T = TypeVar("_T")
 

@@ -11,7 +11,7 @@ from typing import Any
 
 from pydantic_core import SchemaValidator
 
-from eventlog._events.defaults import may_be_unstable, stable_default
+from eventlog._serialization.defaults import may_be_unstable, stable_default
 
 _CHANGES = frozenset({
     "strip_whitespace", "to_lower", "to_upper", "str_strip_whitespace", "str_to_lower", "str_to_upper", "post_init",

@@ -11,7 +11,7 @@ from uuid import UUID
 import msgspec
 from msgspec import inspect
 
-from eventlog._events.defaults import UnstableDefault, may_be_unstable, stable_default
+from eventlog._serialization.defaults import UnstableDefault, may_be_unstable, stable_default
 
 _SCALARS: dict[type, Any] = {
     inspect.AnyType: Any, inspect.NoneType: None, inspect.BoolType: bool, inspect.IntType: int,

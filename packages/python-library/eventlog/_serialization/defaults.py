@@ -4,7 +4,7 @@ from collections.abc import Callable
 from datetime import date, time
 from typing import Any
 
-from eventlog._events.comparison import state_difference
+from eventlog._serialization.comparison import state_difference
 
 _LEAST_TIMESTAMP = 10**9
 

@@ -15,7 +15,7 @@ from functools import cache
 from importlib import import_module
 from typing import Annotated, Any, Literal, TypeAlias, Union, get_args, get_origin, get_type_hints
 
-from eventlog._events.defaults import UnstableDefault, may_be_unstable, stable_default
+from eventlog._serialization.defaults import UnstableDefault, may_be_unstable, stable_default
 
 Converter: TypeAlias = Callable[[Any], Any]
 
@@ -49,10 +49,10 @@ def encode(value: Any) -> str:
 def decoder(kind: Any) -> Callable[[bytes | str], Any]:
     """Raises `TypeError` if an annotation is unsupported."""
     if _is_model(kind):
-        return _history_decoder(kind, kind.model_validate_json, import_module("eventlog._events.pydantic_history"))
+        return _history_decoder(kind, kind.model_validate_json, import_module("eventlog._serialization.pydantic_history"))
     if _is_struct(kind):
         decode = import_module("msgspec").json.Decoder(kind).decode
-        return _history_decoder(kind, decode, import_module("eventlog._events.msgspec_history"))
+        return _history_decoder(kind, decode, import_module("eventlog._serialization.msgspec_history"))
     convert = _converter(kind, {})
     return lambda text: convert(_parse(text.decode() if isinstance(text, bytes) else text))
 
@@ -242,7 +242,7 @@ def _dataclass_converter(kind: Any, known: dict[type, Converter]) -> Converter:
 
 def _pydantic_dataclass_converter(kind: Any) -> Converter:
     _left_to_pydantic.add(kind)
-    library = import_module("eventlog._events.pydantic_history")
+    library = import_module("eventlog._serialization.pydantic_history")
     decode = _history_decoder(kind, kind.__pydantic_validator__.validate_json, library)
     return lambda value: decode(_encoder.encode(value))
 
