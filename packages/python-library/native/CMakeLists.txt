@@ -19,8 +19,8 @@ function(eventlog_python_module target file headers nanobind)
   endif()
 
   set(sources calls.cc connector.cc consumer.cc event_store.cc events.cc jobs.cc log.cc module.cc
-    process.cc queue.cc records.cc stored_events.cc subscription.cc topic.cc view_coordinator.cc
-    write.cc)
+    plain_json.cc process.cc queue.cc records.cc stored_events.cc subscription.cc topic.cc
+    view_coordinator.cc write.cc)
   if(WIN32)
     list(APPEND sources windows/system.cc)
   elseif(APPLE)

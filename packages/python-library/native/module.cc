@@ -9,6 +9,7 @@
 #include "events.h"
 #include "jobs.h"
 #include "log.h"
+#include "plain_json.h"
 #include "process.h"
 #include "queue.h"
 #include "records.h"
@@ -54,6 +55,7 @@ NB_MODULE(_core, module) {
   BindConsumer(module);
   BindQueue(module);
   BindJobs(module);
+  BindPlainJson(module);
   BindWrite(module);
   BindStoredEvents(module);
   BindEventStore(module);

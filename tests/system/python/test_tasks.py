@@ -90,10 +90,11 @@ def test_plain_arguments_are_stored_as_a_json_pair() -> None:
     with eventlog.memory() as log:
         jobs, seen = log.queue("jobs", tries=1, timeout=0), list[Any]()
         task = jobs.task(name="f")(lambda *args, **kwargs: seen.append((args, kwargs)))
-        task.put("ä", (1, 2.5), b={1: None})
+        task.put("ä", [1, 2.5], b={"1": None})
         [job] = log.read("jobs")
         assert (job.text, job.headers) == (json.dumps([["ä", [1, 2.5]], {"b": {"1": None}}]), {"task": b"f"})
-        task.put({1: b"x", None: (b"y",)})
+        jobs.put('[[{"1": "eA==", "null": ["eQ=="]}], {}, [[[0, 0, "1"], "base64"], [[0, 0, "null", 0], "base64"]]]',
+                 headers={"task": "f"})  # fmt: skip  # as 0.2.0 has stored {1: b"x", None: (b"y",)}
         for malformed in ("[1, 2]", '[["x"], {}, [[[0, 0], "uuid"]]]', '[[1], {}, [[[0, 0], "pickle"]]]'):
             jobs.put(malformed, headers={"task": "f"})
         jobs.run()

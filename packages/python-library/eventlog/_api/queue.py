@@ -19,6 +19,7 @@ from eventlog._jobs.job_ref import UNFINISHED, JobCounts, JobRef, stored_id_of
 from eventlog._jobs.queue_state import QueueState
 from eventlog._jobs.registry import Definition
 from eventlog._jobs.schedule import parse_schedule
+from eventlog._jobs.signature import Signature
 from eventlog._jobs.task import Task, call_of
 from eventlog._topics.topic import record_at
 from eventlog._worker.attempt import ChildHook, Handling, Hook
@@ -26,6 +27,8 @@ from eventlog._worker.run import Capacity, Run
 
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
+
+_SCRIPTS = ("__main__", "__mp_main__")  # another process imports such a module under its real name
 
 
 class Queue(Reader):
@@ -99,11 +102,13 @@ class Queue(Reader):
     ) -> Task[_P, _R] | Callable[[Callable[_P, _R]], Task[_P, _R]]:
         """Registers a function as a task of this queue: `@mails.task` or `@mails.task(tries=5)`.
 
-        name: how a stored job refers to the function; its own name by default. Pass the old name after renaming it. A
-        name that another function has in this queue raises `ValueError`. tries: at most the queue's. backoff: at least
-        the queue's. time_limit: a try that takes longer fails with `TimeLimitExceeded`. cron or every: the workers
-        enqueue the task on this schedule, in the time zone `zone`; `missed` selects what happens after downtime.
-        overlap: with False, a tick is skipped while the previous one is unfinished.
+        name: how a stored job refers to the function; its own module and name by default. Pass the old name after
+        renaming or moving it. A name that another function has in this queue raises `ValueError`. tries: at most the
+        queue's. backoff: at least the queue's.
+
+        time_limit: a try that takes longer fails with `TimeLimitExceeded`. cron or every: the workers enqueue the task
+        on this schedule, in the time zone `zone`; `missed` selects what happens after downtime. overlap: with False, a
+        tick is skipped while the previous one is unfinished.
         """
         if tries is not None:
             check_number(tries, "tries", 1, 1_000_000)
@@ -117,10 +122,15 @@ class Queue(Reader):
             if not callable(function):
                 raise TypeError(f"a task must be a function, not {type(function).__name__}; to set its name, use name=")
             its_name = check_name(function.__name__ if name is None else name, "task")
-            task = Task(self._state, function, its_name)
+            module = getattr(function, "__module__", None) if name is None else None
+            definition = Definition(
+                its_name, function, _is_async(function), tries, pause, limit, schedule, Signature(function),
+                None if module in _SCRIPTS else module,
+            )  # fmt: skip
+            task = Task(self._state, function, definition)
             if schedule is not None:
                 call_of(task, (), {})  # a tick passes no arguments
-            self._state.add_task(Definition(its_name, function, _is_async(function), tries, pause, limit, schedule))
+            self._state.add_task(definition)
             return task
 
         return add if function is None else add(function)

@@ -8,17 +8,18 @@ from eventlog import _core
 from eventlog._base.arguments import Bytes
 from eventlog._base.time import from_millis
 from eventlog._base.tracing import traced
-from eventlog._jobs.job import IMMEDIATE, TASK_HEADER, new_key_id
+from eventlog._jobs.job import IMMEDIATE, new_key_id
 from eventlog._jobs.job_ref import JobRef
 from eventlog._jobs.outcomes import ENQUEUED_HEADER
 from eventlog._jobs.queue_state import QueueState
+from eventlog._jobs.registry import Definition
 from eventlog._topics.retention import settings_of
 from eventlog._topics.topic import alter_topic
 
 
 class Call(NamedTuple):
     queue: QueueState
-    task: str
+    task: Definition
     value: str
     when: float | datetime
     is_tracked: bool = False
@@ -27,7 +28,7 @@ class Call(NamedTuple):
     own_headers: Mapping[str, Bytes] | None = None
 
     def headers(self) -> dict[str, Bytes]:
-        headers: dict[str, Bytes] = {**(self.own_headers or {}), TASK_HEADER: self.task}
+        headers: dict[str, Bytes] = {**(self.own_headers or {}), **self.task.headers()}
         if self.is_tracked:
             headers[ENQUEUED_HEADER] = str(self.queue.log.native.now_millis())
         return headers if self.when else headers | IMMEDIATE

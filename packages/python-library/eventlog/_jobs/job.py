@@ -12,6 +12,7 @@ from eventlog._base.time import Duration, to_seconds
 from eventlog._jobs.outcomes import ENQUEUED_HEADER, NO_RESULT, Outcomes, Result
 
 TASK_HEADER = "task"
+MODULE_HEADER = "__job.module"
 IMMEDIATE = {_core.IMMEDIATE_HEADER: ""}
 """The headers of a job without a delay, which then stays due if the clock is set back."""
 

@@ -13,9 +13,11 @@ from eventlog._base.errors import Error, NoResult
 from eventlog._base.time import Duration, from_millis, to_timeout
 from eventlog._base.waiting import in_thread, monotonic
 from eventlog._core import Record
-from eventlog._jobs.codec import decode_call, decode_value
-from eventlog._jobs.job import is_key_id, task_of
+from eventlog._jobs.codec import decode_call, decode_result
+from eventlog._jobs.job import MODULE_HEADER, is_key_id, task_of
 from eventlog._jobs.outcomes import ENQUEUED_HEADER, TYPES_HEADER, UNSTORED_HEADER, Outcomes
+from eventlog._jobs.registry import Registry
+from eventlog._jobs.signature import Signature
 from eventlog._topics.consumer import Consumer
 from eventlog._topics.topic import record_at
 
@@ -116,12 +118,12 @@ class JobRef(Generic[_R]):
     @property
     def args(self) -> list[Any]:
         """Raises `ValueError` if the job is not a task call."""
-        return decode_call(self.value)[0]
+        return decode_call(self.value, self._signature(self._stored()))[0]
 
     @property
     def kwargs(self) -> dict[str, Any]:
         """Raises `ValueError` if the job is not a task call."""
-        return decode_call(self.value)[1]
+        return decode_call(self.value, self._signature(self._stored()))[1]
 
     @property
     def enqueued_at(self) -> datetime:
@@ -158,7 +160,7 @@ class JobRef(Generic[_R]):
         outcome = self._outcome(job)
         if (cause := outcome.headers.get(UNSTORED_HEADER)) is not None:
             raise NoResult(f"job {self._id} is done, but its result was not stored: {cause.decode(errors='replace')}")
-        return cast(_R, decode_value(outcome.value, outcome.headers.get(TYPES_HEADER)))
+        return cast(_R, decode_result(outcome.value, outcome.headers.get(TYPES_HEADER), self._signature(outcome)))
 
     async def wait(self, timeout: Duration | None = None) -> _R:
         """`result` for asyncio. It polls the job's state, so it occupies no thread while it waits."""
@@ -187,6 +189,12 @@ class JobRef(Generic[_R]):
     def discard(self) -> None:
         """Removes the dead letter of a dead job. Raises `Error` ("UNKNOWN_JOB") for any other."""
         self._outcomes.dead.discard([stored_id_of(self)])
+
+    def _signature(self, record: Record) -> Signature | None:
+        """Returns that of the task which a job or its outcome names, if this process has declared it."""
+        outcomes = self._outcomes
+        task = Registry.of(outcomes.log.identity, outcomes.job_topic.name, outcomes.group).find(task_of(record) or "")
+        return task.signature if task is not None and task.accepts(record.headers.get(MODULE_HEADER)) else None
 
     def _pending(self) -> Record | None:
         """Returns the job if it is still on its way to the log. Otherwise it has a stored ID afterwards."""

@@ -13,7 +13,8 @@ from typing import NamedTuple
 from eventlog import _core
 from eventlog._base.errors import Error, logger
 from eventlog._base.per_process import PerProcess
-from eventlog._jobs.codec import encode_value
+from eventlog._jobs.codec import encode_result
+from eventlog._jobs.signature import Signature
 from eventlog._topics.retention import is_same_retention, settings_of
 from eventlog._topics.topic import Topic, alter_topic, log_of, native_of, open_topic
 
@@ -35,13 +36,16 @@ class Result(NamedTuple):
 NO_RESULT = Result("null", {})
 
 
-def to_result(value: object) -> Result:
-    """A result that cannot be stored does not fail its job, because a retry would repeat the task's side effects."""
+def to_result(value: object, signature: Signature | None, task: dict[str, str]) -> Result:
+    """A result that cannot be stored does not fail its job, because a retry would repeat the task's side effects.
+
+    task: the headers that name it. The result needs them for its annotation, and may outlive its job.
+    """
     try:
-        text, types = encode_value(value)
+        text, types = encode_result(value, signature)
     except (TypeError, ValueError, RecursionError) as error:
         return _unstored(error)
-    return Result(text, {} if types is None else {TYPES_HEADER: types})
+    return Result(text, {} if types is None else {TYPES_HEADER: types} | task)
 
 
 def _unstored(error: Exception) -> Result:

@@ -9,8 +9,10 @@ from typing import NamedTuple
 from weakref import WeakValueDictionary
 
 from eventlog._base.per_process import PerProcess
+from eventlog._jobs.job import MODULE_HEADER, TASK_HEADER
 from eventlog._jobs.retry_policy import RetryPolicy
 from eventlog._jobs.schedule import Schedule
+from eventlog._jobs.signature import Signature
 from eventlog._topics.session import Sessions
 
 
@@ -24,6 +26,16 @@ class Definition(NamedTuple):
     backoff: float | None = None
     time_limit: float | None = None
     schedule: Schedule | None = None
+    signature: Signature | None = None  # None if the function receives the job itself
+    module: str | None = None  # None if the name alone identifies the task
+
+    def headers(self) -> dict[str, str]:
+        """Returns the headers by which a job refers to the task."""
+        return {TASK_HEADER: self.name} | ({} if self.module is None else {MODULE_HEADER: self.module})
+
+    def accepts(self, module: bytes | None) -> bool:
+        """Whether a job with this task's name and this MODULE_HEADER means this function."""
+        return module is None or self.module is None or module == self.module.encode()
 
 
 class Registry:

@@ -15,6 +15,7 @@ from eventlog._jobs.codec import encode_call
 from eventlog._jobs.job import IMMEDIATE, TASK_HEADER
 from eventlog._jobs.job_ref import JobRef
 from eventlog._jobs.queue_state import QueueState
+from eventlog._jobs.registry import Definition
 from eventlog._jobs.tracked import TrackedJob
 
 if TYPE_CHECKING:
@@ -29,17 +30,15 @@ _T = TypeVar("_T")
 class Task(Generic[_P, _R]):
     """A function that can be called directly, or queued for a worker. Returned by `Queue.task`."""
 
-    def __init__(self, queue: QueueState, function: Callable[_P, _R], name: str) -> None:
-        import inspect  # slow to import, and only tasks need it
-
+    def __init__(self, queue: QueueState, function: Callable[_P, _R], definition: Definition) -> None:
+        assert definition.signature is not None
         functools.update_wrapper(self, function, updated=())
         self._queue = queue
         self._function = function
-        self._name = name
+        self._definition = definition
+        self._signature = definition.signature
         self._when: float | datetime = 0
-        self._headers = {TASK_HEADER: name} | IMMEDIATE
-        self._signature = inspect.signature(function)
-        self._valid_shape: tuple[object, ...] | None = None  # of the last call that fitted the signature
+        self._headers = definition.headers() | IMMEDIATE
 
     def __call__(self, *args: _P.args, **kwargs: _P.kwargs) -> _R:
         return self._function(*args, **kwargs)
@@ -47,8 +46,9 @@ class Task(Generic[_P, _R]):
     def put(self, /, *args: _P.args, **kwargs: _P.kwargs) -> int:
         """Stores the call as a job, and returns its offset. Raises `TypeError` if the arguments do not fit.
 
-        Arguments can be JSON values, `UUID`, `datetime`, `date`, `timedelta`, `Decimal` and `bytes`. As in JSON, a
-        tuple becomes a list, and dict keys become `str`.
+        Arguments can be JSON values, tuples, `UUID`, `datetime`, `date`, `timedelta`, `Decimal` and `bytes`. With an
+        annotation, they can also be whatever an event can contain, such as a dataclass. Each arrives equal and with
+        the same types, or `put` raises.
         """
         value, queue = self._encode(args, kwargs), self._queue
         return queue.topic.append(value, headers=self._headers, timestamp=queue.due(self._when))
@@ -63,7 +63,7 @@ class Task(Generic[_P, _R]):
         delayed: Task[_P, _R] = object.__new__(Task)
         delayed.__dict__.update(self.__dict__)
         when = to_due_time(delay) if isinstance(delay, datetime) else to_delay(delay)
-        delayed.__dict__.update(_when=when, _headers={TASK_HEADER: self._name} | ({} if when else IMMEDIATE))
+        delayed.__dict__.update(_when=when, _headers=self._definition.headers() | ({} if when else IMMEDIATE))
         return delayed
 
     @overload
@@ -112,21 +112,19 @@ class Task(Generic[_P, _R]):
         own = None if headers is None else _check_headers(headers)
         return TrackedTask(
             lambda args, kwargs: Call(
-                self._queue, self._name, self._encode(args, kwargs), when, True, unique, unique_until == "end", own
+                self._queue, self._definition, self._encode(args, kwargs), when, True, unique, unique_until == "end", own
             )
         )
 
     def _to_call(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Call:
-        return Call(self._queue, self._name, self._encode(args, kwargs), self._when)
+        return Call(self._queue, self._definition, self._encode(args, kwargs), self._when)
 
     def _encode(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
         try:
-            if (shape := (len(args), *kwargs)) != self._valid_shape:
-                self._signature.bind(*args, **kwargs)
-                self._valid_shape = shape
-            return encode_call(args, kwargs)
+            self._signature.check(args, kwargs)
+            return encode_call(args, kwargs, self._signature)
         except TypeError as error:
-            raise TypeError(f"the task {self._name} cannot be stored: {error}") from None
+            raise TypeError(f"the task {self._definition.name} cannot be stored: {error}") from error.__cause__
 
 
 class TrackedTask(Generic[_P, _R]):

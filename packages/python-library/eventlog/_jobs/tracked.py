@@ -27,7 +27,7 @@ class TrackedJob:
         self.topic = call.queue.topic
         self._call = call
         self._queue = call.queue
-        self._key = None if call.unique is None else f"{len(call.task)}:{call.task}:{call.unique}"
+        self._key = None if call.unique is None else f"{len(call.task.name)}:{call.task.name}:{call.unique}"
         self._partition: int | None = None  # None: the key selects it
 
     def put(self) -> JobRef[Any]:

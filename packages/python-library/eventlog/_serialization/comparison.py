@@ -1,8 +1,9 @@
 """Finds what a value loses on its way to JSON and back."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
 from enum import Enum
+from itertools import chain
 from typing import Any
 
 _MISSING = object()
@@ -15,32 +16,48 @@ def event_difference(written: object, read: object) -> str | None:
 
 def state_difference(saved: object, restored: object) -> str | None:
     """Also finds what `==` overlooks, and would change later states: other types, other attributes, shared objects."""
-    return _Comparison(is_exact=True).difference(saved, restored, "state")
+    return _Comparison(is_exact=True, is_state=True).difference(saved, restored, "state")
+
+
+def argument_difference(passed: object, received: object, name: str) -> str | None:
+    """Also finds other types and other attributes."""
+    return _Comparison(is_exact=True).difference(passed, received, name)
+
+
+def parts_of(value: object, path: str = "") -> Iterator[tuple[str, object]]:
+    """Yields the value and everything in its sequences, mappings and fields, each with its path."""
+    yield path, value
+    for step, part, _ in _Comparison(is_exact=False).pairs(value, value) or ():
+        yield from parts_of(part, path + step)
 
 
 class _Comparison:
-    def __init__(self, *, is_exact: bool) -> None:
+    def __init__(self, *, is_exact: bool, is_state: bool = False) -> None:
         self._is_exact = is_exact
+        self._is_state = is_state
         self._mutables: set[int] = set()
 
     def difference(self, first: Any, second: Any, path: str) -> str | None:
-        is_same_type = type(first) is type(second) or {type(first), type(second)} == {int, float}
+        is_same_type = type(first) is type(second) or (self._is_state and {type(first), type(second)} == {int, float})
         if self._is_exact and not is_same_type:
             return _describe(first, second, path)
-        if (pairs := self._pairs(first, second)) is None:
+        if (pairs := self.pairs(first, second)) is None:
             return None if _are_equal(first, second) else _describe(first, second, path)
-        if self._is_exact and _is_mutable(first):
+        if self._is_state and _is_mutable(first):
             if id(first) in self._mutables:
                 return f"{path} is shared with another part of the state, and would be read as a copy"
             self._mutables.add(id(first))
         return next(filter(None, (self.difference(one, other, path + step) for step, one, other in pairs)), None)
 
-    def _pairs(self, first: Any, second: Any) -> Iterable[tuple[str, object, object]] | None:
+    def pairs(self, first: Any, second: Any) -> Iterable[tuple[str, object, object]] | None:
         """Returns the corresponding parts of two values, or None if they must be compared whole."""
         if isinstance(first, list | tuple) and isinstance(second, list | tuple) and len(first) == len(second):
             return ((f"[{index}]", *pair) for index, pair in enumerate(zip(first, second, strict=True)))
         if isinstance(first, Mapping) and isinstance(second, Mapping) and first.keys() == second.keys():
-            return ((f"[{key!r}]", value, second[key]) for key, value in first.items())
+            values = ((f"[{key!r}]", value, second[key]) for key, value in first.items())
+            return chain(_members(first, second, " has a key that"), values) if self._is_exact else values
+        if self._is_exact and isinstance(first, set | frozenset) and first == second:
+            return _members(first, second, " has an item that")
         if type(first) is type(second) and (names := self._attributes(first)) is not None:
             return ((f".{name}", getattr(first, name, _MISSING), getattr(second, name, _MISSING)) for name in names)
         return None
@@ -60,6 +77,12 @@ class _Comparison:
         else:
             return None
         return dict.fromkeys([*declared, *(getattr(value, "__dict__", ()) if self._is_exact else ())])
+
+
+def _members(first: Iterable[object], second: Iterable[object], step: str) -> Iterator[tuple[str, object, object]]:
+    """Pairs the equal members of two sets, which may still differ in their types."""
+    counterparts = {each: each for each in second}
+    return ((step, each, counterparts[each]) for each in first)
 
 
 def _is_mutable(value: object) -> bool:

@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias, TypeVar
 from eventlog._base import tracing
 from eventlog._base.errors import Error, Reject, logger
 from eventlog._jobs.codec import decode_call
-from eventlog._jobs.job import TASK_HEADER, Job, acknowledge, claim_of, name_of, running_job
-from eventlog._jobs.outcomes import ENQUEUED_HEADER, to_result
+from eventlog._jobs.job import MODULE_HEADER, TASK_HEADER, Job, acknowledge, claim_of, name_of, running_job
+from eventlog._jobs.outcomes import ENQUEUED_HEADER, Result, to_result
 from eventlog._jobs.queue_state import QueueState
 from eventlog._jobs.registry import Definition
 from eventlog._worker.failure import Ending, Failure
@@ -62,9 +62,14 @@ class Attempt:
         self._is_tracked = ENQUEUED_HEADER in headers
         self.task_name = None if (name := headers.get(TASK_HEADER)) is None else name.decode(errors="replace")
         self.name = name_of(job, self.task_name)
-        self._task = task = handling.function or (
-            None if self.task_name is None else queue.find_task(self.task_name, handling.only_own_tasks)
-        )
+        self.module = headers.get(MODULE_HEADER)
+        self.namesake: Definition | None = None  # another module's function with the task's name
+        task = handling.function
+        if task is None and self.task_name is not None:
+            task = queue.find_task(self.task_name, handling.only_own_tasks)
+            if task is not None and not task.accepts(self.module):
+                self.namesake, task = task, None
+        self._task = task
         self.lacks_task = task is None and self.task_name is not None
         self.is_async = task is not None and task.is_async
         self.time_limit = None if task is None else task.time_limit
@@ -90,7 +95,7 @@ class Attempt:
             else:
                 with tracing.processing(self.job, self.task_name), _as_synchronous(self._hook()):
                     value = self._call_within_limit()
-            ending: Ending = to_result(value) if self._is_tracked else None
+            ending: Ending = self._to_result(value)
         except BaseException as error:
             ending = Failure.of(error)
         if os.getpid() != pid:
@@ -108,7 +113,7 @@ class Attempt:
                 else:
                     with hook:
                         value = await self._await(self._call())
-            return to_result(value) if self._is_tracked else None
+            return self._to_result(value)
         except BaseException as error:
             return Failure.of(error)
 
@@ -155,6 +160,11 @@ class Attempt:
             logger.error("%s stays in its queue: %s", self.name, error)  # the other jobs may free the space
             self.job.retry(_FULL_DISK_SECONDS)
 
+    def _to_result(self, value: object) -> Result | None:
+        if not self._is_tracked or (task := self._task) is None:
+            return None
+        return to_result(value, task.signature, task.headers())
+
     def _enter(self) -> None:
         running_job.set(self.job)
         _running_attempt.set(self)
@@ -170,7 +180,7 @@ class Attempt:
         if self._task is None:
             raise LookupError(f"this process has no task {self.task_name!r}")
         try:
-            args, kwargs = decode_call(self.job.value)
+            args, kwargs = decode_call(self.job.value, self._task.signature)
         except ValueError as error:
             raise Reject(str(error)) from None
         return self._task.function(*args, **kwargs)

@@ -6,8 +6,7 @@ import math
 from collections.abc import Sequence
 
 from eventlog._base.waiting import monotonic
-from eventlog._jobs.codec import encode_call
-from eventlog._jobs.job import TASK_HEADER
+from eventlog._jobs.codec import NO_ARGUMENTS
 from eventlog._jobs.queue_state import QueueState
 from eventlog._worker.ticker import ScheduledTask, Ticker
 
@@ -15,7 +14,7 @@ from eventlog._worker.ticker import ScheduledTask, Ticker
 class Ticks:
     def __init__(self, queues: Sequence[QueueState], only_own_tasks: bool) -> None:
         entries = [
-            ScheduledTask(queue, task.name, task.schedule, encode_call((), {}), {TASK_HEADER: task.name})
+            ScheduledTask(queue, task.name, task.schedule, NO_ARGUMENTS, task.headers())
             for queue in queues
             for task in queue.tasks(only_own_tasks)
             if task.schedule is not None

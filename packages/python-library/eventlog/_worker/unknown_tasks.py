@@ -11,7 +11,7 @@ from functools import cached_property, partial
 from eventlog._base.errors import logger
 from eventlog._base.time import to_millis
 from eventlog._core import Log, Record
-from eventlog._jobs.job import acknowledge, claim_of
+from eventlog._jobs.job import MODULE_HEADER, acknowledge, claim_of
 from eventlog._jobs.queue_state import QueueState
 from eventlog._worker.attempt import Attempt
 from eventlog._worker.failure import Failure
@@ -41,7 +41,8 @@ class TaskAnnouncer:
         if (outcomes := queue.outcomes.find()) is None:
             return
         for task in queue.tasks(self._only_own_tasks):
-            if (last := outcomes.latest(key := _key_of(task.name))) is not None and last.value == _MISSING:
+            last = outcomes.latest(key := _key_of(task.name))
+            if last is not None and last.value == _MISSING and task.accepts(last.headers.get(MODULE_HEADER)):
                 outcomes.append(_PRESENT, key=key)
 
 
@@ -50,7 +51,8 @@ def defer_unknown_task(attempt: Attempt) -> None:
     timeout = queue.retries.unknown_task_timeout
     waited, missing = _seconds_unknown(attempt), _seconds_missing(attempt)
     if (left := timeout - min(waited, missing)) <= 0:
-        attempt.settle(Failure(f"no worker has had the task {attempt.task_name!r} for {timeout:g} s", is_final=True))
+        reason = f"no worker has had the task {attempt.task_name!r} for {timeout:g} s{_hint(attempt)}"
+        attempt.settle(Failure(reason, is_final=True))
         return
     # The delay doubles, because each wait is as long as all earlier ones.
     delay = min(max(waited, _FIRST_DELAY_SECONDS), MAX_DELAY_SECONDS, left)
@@ -64,7 +66,7 @@ def _seconds_unknown(attempt: Attempt) -> float:
     if (first := outcomes.latest(key)) is not None:
         return _age_of(first, queue)
     outcomes.append("", key=key)
-    logger.warning("%s waits for another worker, because this one lacks its task", attempt.name)
+    logger.warning("%s waits for another worker, because this one lacks its task%s", attempt.name, _hint(attempt))
     return 0
 
 
@@ -72,8 +74,15 @@ def _seconds_missing(attempt: Attempt) -> float:
     key, outcomes = _key_of(attempt.task_name or ""), attempt.queue.outcomes.open()
     if (last := outcomes.latest(key)) is not None and last.value == _MISSING:
         return _age_of(last, attempt.queue)
-    outcomes.append(_MISSING, key=key)
+    outcomes.append(_MISSING, key=key, headers=None if attempt.module is None else {MODULE_HEADER: attempt.module})
     return 0
+
+
+def _hint(attempt: Attempt) -> str:
+    if (other := attempt.namesake) is None:
+        return ""
+    wanted = (attempt.module or b"").decode(errors="replace")
+    return f": the job needs the one of {wanted}, not of {other.module}. If it has moved, pass name={other.name!r}"
 
 
 def _key_of(task: str) -> str:

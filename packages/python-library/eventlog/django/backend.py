@@ -10,6 +10,7 @@ from django.core.exceptions import ImproperlyConfigured
 from django.utils import timezone
 
 import eventlog
+from eventlog._jobs.codec import without_subclasses
 from eventlog.django._call_options import CallOptions
 from eventlog.django._connections import close_before_fork
 from eventlog.django._discovery import discover_tasks, import_task
@@ -71,7 +72,8 @@ class EventlogBackend(BaseTaskBackend):
 
         queue_name = self._options.queue_for(task.queue_name, task.priority)
         declared = store.declare(task, queue_name).options(at=at, headers=options.to_headers())
-        update(result, id=store.enqueue(declared, result.args, result.kwargs, on_enqueued))
+        args, kwargs = without_subclasses(result.args), without_subclasses(result.kwargs)  # Django accepts them
+        update(result, id=store.enqueue(declared, args, kwargs, on_enqueued))
         return result
 
     def get_result(self, result_id: str) -> "TaskResult[Any]":
