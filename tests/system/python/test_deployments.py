@@ -176,41 +176,6 @@ def test_a_failed_task_frees_its_variables_without_the_cycle_collector(frozen: L
         gc.enable()
 
 
-def test_a_schedule_without_overlap_has_one_unfinished_tick(frozen: Log) -> None:
-    jobs = frozen.queue("jobs", timeout=0)
-    calls: list[bool] = []
-
-    @jobs.task(every=60, overlap=False)
-    def poll() -> None:
-        calls.append(is_up)
-        assert is_up
-
-    for is_up in [False] * 60 + [True] * 70:  # noqa: B007
-        jobs.run()
-        assert sum(jobs.counts()) <= 1
-        frozen.advance(60)
-    assert calls.count(False) < 15 and calls.count(True) > 5
-    with pytest.raises(ValueError, match="cannot be combined"):
-        jobs.task(every=1, overlap=False, missed="all")
-
-
-def test_uniqueness_can_end_when_the_job_starts(log: Log) -> None:
-    jobs = log.queue("jobs", timeout=0)
-    refs: list[eventlog.JobRef[None]] = []
-
-    @jobs.task
-    def index() -> None:
-        if len(refs) == 1:
-            refs.extend(unique.put() for _ in range(2))
-
-    unique = index.options(unique="row", unique_until="start")
-    later = index.options(unique="row", unique_until="start", delay=3600).put()
-    refs.append(unique.put())
-    assert unique.put() == refs[0] != later
-    jobs.run()
-    assert refs[0] != refs[1] == refs[2] and refs[1].state == "done"
-
-
 @pytest.mark.parametrize("is_tracked", [False, True])
 def test_dead_jobs_can_be_inspected_retried_and_discarded(log: Log, is_tracked: bool) -> None:
     jobs = log.queue("jobs", tries=1, timeout=0)

@@ -146,7 +146,7 @@ def test_a_unique_job_is_stored_once_until_it_is_finished(log: Log) -> None:
         [first] = set(threads.map(task.options(unique="ann").put, [1] * 8))
     assert len({first, task.options(unique="bob").put(2), other.options(unique="ann").put(3)}) == 3
     job = jobs.take()
-    assert job is not None and task.options(unique="ann").put(4) == first
+    assert job is not None and task.options(unique="ann", unique_until="end").put(4) == first
     job.done()
     second = task.options(unique="ann").put(5)
     assert second.args == [5] and second.cancel() and task.options(unique="ann").put(6).args == [6]
@@ -162,7 +162,8 @@ def test_a_unique_job_can_enqueue_its_successor_in_the_write_that_finishes_it(lo
 
     first = poll.options(unique="feed").put()
     jobs.run()
-    assert (first.state, poll.options(unique="feed").put().state, jobs.counts()) == ("done", "delayed", (1, 0, 0))
+    second = poll.options(unique="feed", unique_until="end").put()
+    assert (first.state, second.state, jobs.counts()) == ("done", "delayed", (1, 0, 0))
 
 
 def test_asyncio_calls_do_not_need_the_default_executor(log: Log) -> None:

@@ -60,7 +60,7 @@ def test_the_first_start_waits_for_the_next_tick(noon: eventlog.Log) -> None:
     noon.advance(0.25)
     assert ticker.tick() == 1
     [job] = noon.read("jobs")
-    assert (job.text, job.headers) == ("job", {"task": b"report", "tick": b"2030-01-02T04:00:00+00:00"})
+    assert (job.text, job.headers["task"], job.headers["tick"]) == ("job", b"report", b"2030-01-02T04:00:00+00:00")
 
 
 def test_an_interval_ticks_at_its_multiples_whenever_workers_start(noon: eventlog.Log) -> None:

@@ -78,7 +78,7 @@ OBJECTS: list[tuple[Any, list[Any]]] = [
     (Item, [Item("lamp", {"new"})]),
     (Change, [Change(), Change(name=None), Change(price=Decimal(3))]),
 ]
-MISFITS = [Gift("pen"), Point(1), Counter("a"), defaultdict(list), Size.SMALL, Plan.FREE, {1: 2, "1": 3}, (1,), {Size.SMALL}]
+MISFITS = [Gift("pen"), Point(1), Counter("a"), defaultdict(list), Plan.FREE, {1: 2, "1": 3}, (1,), {Size.SMALL}]
 
 
 def random_value(rng: random.Random, depth: int) -> tuple[Any, Any]:

@@ -18,6 +18,7 @@ from eventlog._jobs.job import IMMEDIATE, Job, acknowledge, claim_of, is_key_id
 from eventlog._jobs.job_ref import UNFINISHED, JobCounts, JobRef, stored_id_of
 from eventlog._jobs.queue_state import QueueState
 from eventlog._jobs.registry import Definition
+from eventlog._jobs.same_key import PREVIOUS_HEADER, give_way
 from eventlog._jobs.schedule import parse_schedule
 from eventlog._jobs.signature import Signature
 from eventlog._jobs.task import Task, call_of
@@ -83,7 +84,7 @@ class Queue(Reader):
         every: Duration | None = None,
         zone: str | None = None,
         missed: str | None = None,
-        overlap: bool = True,
+        overlap: bool | None = None,
     ) -> Callable[[Callable[_P, _R]], Task[_P, _R]]: ...
     def task(
         self,
@@ -98,7 +99,7 @@ class Queue(Reader):
         every: Duration | None = None,
         zone: str | None = None,
         missed: str | None = None,
-        overlap: bool = True,
+        overlap: bool | None = None,
     ) -> Task[_P, _R] | Callable[[Callable[_P, _R]], Task[_P, _R]]:
         """Registers a function as a task of this queue: `@mails.task` or `@mails.task(tries=5)`.
 
@@ -107,8 +108,8 @@ class Queue(Reader):
         queue's. backoff: at least the queue's.
 
         time_limit: a try that takes longer fails with `TimeLimitExceeded`. cron or every: the workers enqueue the task
-        on this schedule, in the time zone `zone`; `missed` selects what happens after downtime. overlap: with False, a
-        tick is skipped while the previous one is unfinished.
+        on this schedule, in the time zone `zone`; `missed` selects what happens after downtime. overlap: True makes
+        each tick an independent job, as `missed="all"` does. Otherwise ticks run one at a time, and do not accumulate.
         """
         if tries is not None:
             check_number(tries, "tries", 1, 1_000_000)
@@ -274,8 +275,10 @@ class Queue(Reader):
     def _take(self, deadline: float) -> Job | tuple[_core.Queue, int] | None:
         """Returns the next job. If it must wait, returns the native queue and the descriptor that it owns."""
         native = self._open()
-        if hold := native.take():
-            return Job(hold, self._outcomes)
+        while hold := native.take():
+            job = Job(hold, self._outcomes)
+            if PREVIOUS_HEADER not in job.headers or give_way(job) is None:
+                return job
         return None if monotonic() >= deadline else (native, native.fileno())
 
 

@@ -57,7 +57,8 @@ class Encoder:
             return "decimal", str(value)
         if self._is(value, UUID):
             return "uuid", str(value)
-        raise TypeError(f"{type(value).__name__} is not JSON, a tuple, UUID, datetime, date, timedelta, Decimal or bytes")
+        name = type(value).__name__
+        raise TypeError(f"{name} is not JSON serializable, and not a UUID, datetime, date, timedelta, Decimal or bytes")
 
     def _is(self, value: object, kind: type) -> bool:
         """Not `type(value) is kind`, which would reject the classes that freezegun substitutes."""

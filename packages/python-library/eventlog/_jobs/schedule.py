@@ -16,7 +16,7 @@ class Schedule(ABC):
 
     def __init__(self, text: str, missed: str) -> None:
         self.text = text
-        self.overlaps = True  # otherwise a tick is skipped while the previous one is unfinished
+        self.overlaps = False  # whether each tick is an independent job
         self._missed = missed
 
     @abstractmethod
@@ -120,25 +120,25 @@ def _load_zone(name: str | None) -> tzinfo:
 
 
 def parse_schedule(
-    *, cron: str | None, every: Duration | None, zone: str | None, missed: str | None, overlap: bool = True
+    *, cron: str | None, every: Duration | None, zone: str | None, missed: str | None, overlap: bool | None = None
 ) -> Schedule | None:
     """Validates the schedule options of a task. Returns None if the task has no schedule."""
     check_choice(missed, "missed", "once", "all", "skip", None)
-    check_choice(overlap, "overlap", True, False)
+    check_choice(overlap, "overlap", True, False, None)
     if cron is not None and every is not None:
         raise ValueError("cron and every cannot be combined")
     if cron is None and zone is not None:
         raise ValueError("zone needs cron")
-    if missed == "all" and not overlap:
-        raise ValueError('overlap=False skips ticks, so it cannot be combined with missed="all"')
+    if missed == "all" and overlap is False:
+        raise ValueError('overlap=False replaces ticks, so it cannot be combined with missed="all"')
     schedule: Schedule
     if cron is not None:
         schedule = _Cron(cron, zone, missed or "once")
     elif every is not None:
         schedule = _Interval(every, missed or "once")
-    elif missed is not None or not overlap:
+    elif missed is not None or overlap is False:
         raise ValueError(f"{'overlap' if missed is None else 'missed'} needs cron or every")
     else:
         return None
-    schedule.overlaps = overlap
+    schedule.overlaps = bool(overlap) or missed == "all"
     return schedule

@@ -59,7 +59,7 @@ class Write:
         return self
 
     def put(self, task: Task[_P, Any] | TrackedTask[_P, Any], /, *args: _P.args, **kwargs: _P.kwargs) -> Self:
-        """Adds a job, as for `Task.put`. A duplicate of an unfinished unique job makes the write raise `Conflict`."""
+        """Adds a job, as for `Task.put`. A unique job that another one covers makes the write raise `Conflict`."""
         self._check_open()
         call = call_of(task, args, kwargs)
         if not call.is_tracked:

@@ -49,7 +49,8 @@ def encode(value: Any) -> str:
 def decoder(kind: Any) -> Callable[[bytes | str], Any]:
     """Raises `TypeError` if an annotation is unsupported."""
     if _is_model(kind):
-        return _history_decoder(kind, kind.model_validate_json, import_module("eventlog._serialization.pydantic_history"))
+        library = import_module("eventlog._serialization.pydantic_history")
+        return _history_decoder(kind, kind.model_validate_json, library)
     if _is_struct(kind):
         decode = import_module("msgspec").json.Decoder(kind).decode
         return _history_decoder(kind, decode, import_module("eventlog._serialization.msgspec_history"))

@@ -18,6 +18,7 @@ from eventlog._jobs.job import MODULE_HEADER, TASK_HEADER, Job, acknowledge, cla
 from eventlog._jobs.outcomes import ENQUEUED_HEADER, Result, to_result
 from eventlog._jobs.queue_state import QueueState
 from eventlog._jobs.registry import Definition
+from eventlog._jobs.same_key import PREVIOUS_HEADER
 from eventlog._worker.failure import Ending, Failure
 from eventlog._worker.time_limit import TimeLimit
 
@@ -62,6 +63,7 @@ class Attempt:
         self._is_tracked = ENQUEUED_HEADER in headers
         self.task_name = None if (name := headers.get(TASK_HEADER)) is None else name.decode(errors="replace")
         self.name = name_of(job, self.task_name)
+        self.is_exclusive = PREVIOUS_HEADER in headers
         self.module = headers.get(MODULE_HEADER)
         self.namesake: Definition | None = None  # another module's function with the task's name
         task = handling.function

@@ -17,6 +17,7 @@ from eventlog._base.errors import Closed
 from eventlog._base.waiting import monotonic, wait
 from eventlog._jobs.job import Job
 from eventlog._jobs.queue_state import QueueState
+from eventlog._jobs.same_key import MAX_POLL_SECONDS, give_way
 from eventlog._worker.attempt import Attempt, Handling
 from eventlog._worker.unknown_tasks import MAX_DELAY_SECONDS, TaskAnnouncer, defer_unknown_task
 
@@ -48,6 +49,7 @@ class Dispatcher:
         self._busy = threads  # the threads that are not waiting for a job, plus the async jobs
         self._busy_lock = threading.Lock()
         self._yields_until = -math.inf
+        self._expects_job_at = -math.inf  # one that has given way to a running job; no timeout ends before it
         self.is_closed = False
 
     def join(self) -> bool:
@@ -93,17 +95,17 @@ class Dispatcher:
         deadline = math.inf  # the timeout begins when no job is running, because a job may enqueue another
         while natives := self._open_queues():
             if self._busy == 0:
-                wake = deadline = min(deadline, monotonic() + self._timeout)
+                wake = deadline = max(min(deadline, monotonic() + self._timeout), self._expects_job_at)
             else:
                 wake = math.inf if self._timeout == math.inf else monotonic() + _IDLE_CHECK_SECONDS
-            if self._timeout > 0 or deadline == math.inf:
+            if self._timeout > 0 or monotonic() < deadline:
                 with suppress(Closed):
                     wait([native.fileno() for native in natives], wake)
                 if monotonic() < self._yields_until:
                     time.sleep(_YIELD_SECONDS)
             if attempt := self._take():
                 return attempt
-            if monotonic() >= deadline:
+            if monotonic() >= max(deadline, self._expects_job_at):
                 self.close()
         return None
 
@@ -144,10 +146,13 @@ class Dispatcher:
                 self._announcers[queue].announce_if_due()
                 while (hold := membership.open().take()) is not None:
                     attempt = Attempt(queue, Job(hold, queue.outcomes), self._handling)
-                    if not attempt.lacks_task:
+                    if attempt.lacks_task:
+                        defer_unknown_task(attempt)
+                        self._yields_until = monotonic() + 2 * MAX_DELAY_SECONDS
+                    elif not attempt.is_exclusive or (delay := give_way(attempt.job)) is None:
                         return attempt
-                    defer_unknown_task(attempt)
-                    self._yields_until = monotonic() + 2 * MAX_DELAY_SECONDS
+                    elif delay <= MAX_POLL_SECONDS:
+                        self._expects_job_at = monotonic() + delay + _IDLE_CHECK_SECONDS
             except Closed:
                 membership.close()
         return None

@@ -13,8 +13,8 @@ from eventlog._base.errors import Conflict, Error, logger
 from eventlog._base.time import from_millis
 from eventlog._jobs.call import require_key_index
 from eventlog._jobs.job import IMMEDIATE
-from eventlog._jobs.job_ref import UNFINISHED
 from eventlog._jobs.queue_state import QueueState
+from eventlog._jobs.same_key import SameKey
 from eventlog._jobs.schedule import Schedule
 from eventlog._topics.log_state import LogState
 from eventlog._topics.topic import NEW, native_of, open_topic
@@ -57,7 +57,7 @@ class _TaskTicker:
         # The key finds the newest tick. It differs from the keys of unique jobs, which begin with a digit.
         self._key = None if task.schedule.overlaps else f"tick:{task.name}"
         if self._key is not None:
-            require_key_index(task.queue, "overlap=False")
+            require_key_index(task.queue, "a schedule without overlap=True")
 
     def tick(self, now: int) -> int:
         """Enqueues the ticks up to `now`, and returns when it must be called again."""
@@ -72,6 +72,8 @@ class _TaskTicker:
     def _advance(self, now: int) -> int:
         """Enqueues one batch of ticks, and returns the first tick after it."""
         task, schedule = self._task, self._task.schedule
+        # Before the progress, so that a tick which another worker has just enqueued is never replaced by itself.
+        earlier = None if self._key is None else SameKey(task.queue.outcomes, self._key)
         stored, version = self._read()
         if stored is None:
             handled = now
@@ -82,32 +84,32 @@ class _TaskTicker:
             handled = max(stored.handled, min(self._started, stored.upcoming - 1))
         self._warn_if_ahead(handled, now)
         ticks, handled = schedule.due(handled, now, self._limit)
-        is_skipped = bool(ticks) and self._has_unfinished_tick()
+        if ticks and earlier is not None and not self._make_room(earlier):
+            ticks = []
         progress = _Progress(schedule.text, handled, schedule.after(handled))
         if progress != stored:
             text = json.dumps(progress._asdict())
             appends = [(native_of(self._progress), _core.Draft(text, task.name, None, None, None, version))]
-            for tick in [] if is_skipped else ticks:
-                headers = {**task.headers, **IMMEDIATE, TICK_HEADER: from_millis(tick).isoformat()}
-                draft = _core.Draft(task.value, self._key, headers, None, None, None)
+            common = {**task.headers, **IMMEDIATE, **({} if earlier is None else earlier.next_headers())}
+            for tick in ticks:
+                headers = common | {TICK_HEADER: from_millis(tick).isoformat()}
+                draft = _core.Draft(task.value, self._key, headers, None, None, earlier and earlier.version)
                 appends.append((native_of(task.queue.topic), draft))
             _core.write(self._log.native, appends, [], [], [])
-            if is_skipped:
-                logger.info("a tick of %s is skipped, because the previous one is unfinished", task.name)
         return progress.upcoming
 
-    def _has_unfinished_tick(self) -> bool:
-        """If another worker enqueues a tick concurrently, the version of the progress rejects this worker's write."""
-        queue = self._task.queue
-        if self._key is None or (last := queue.topic.latest(self._key)) is None:
-            return False
-        try:
-            jobs = queue.outcomes.jobs
-            return jobs.describe(jobs.id_at(last.partition, last.offset)).state in UNFINISHED
-        except Error as error:
-            if error.reason != "UNKNOWN_JOB":  # retention has just deleted it
-                raise
-            return False
+    def _make_room(self, earlier: SameKey) -> bool:
+        """Cancels the ticks that the new one replaces. Returns False if two remain, which workers are holding.
+
+        The oldest tick stays if it waits for its first try. Otherwise none would reach the front of a long backlog.
+        """
+        remaining = 0
+        for index, (job, _) in enumerate(earlier.unfinished):
+            if (index == 0 and job.tries == 0) or not self._task.queue.outcomes.jobs.cancel(job.id):
+                remaining += 1
+            else:
+                logger.info("an unfinished tick of %s is replaced by a newer one", self._task.name)
+        return remaining < 2
 
     def _read(self) -> tuple[_Progress | None, int]:
         if (record := self._progress.latest(self._task.name)) is None:
