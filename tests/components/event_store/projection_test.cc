@@ -142,7 +142,8 @@ TEST_CASE_METHOD(CopyingView, "a view in a topic has a query, a version and rebu
   CHECK(Must(open.store.ListSubscriptions()).empty());
 }
 
-TEST_CASE_METHOD(CopyingView, "the notes of a view match their golden file") {
+TEST_CASE_METHOD(CopyingView, "the notes of a view match their golden file",
+                 "[not-guest][not-leader][not-disk]") {
   ProjectionOptions options = Options();
   options.query = {{.stream = "a b", .tags = {"x&y|\xff%"}, .types = {"B", "A"}},
                    {.tags = {"t=1"}}};
