@@ -274,6 +274,30 @@ def test_a_record_is_a_dead_letter_after_its_tries(shop: eventlog.Log, database:
     assert letter.headers["__dlq.errors.message"] == b"LookupError('no such item')"
 
 
+@pytest.mark.parametrize("kind", ["sqlite3", "asyncpg", "postgresql+asyncpg"])
+@pytest.mark.parametrize("error", [asyncio.CancelledError, SystemExit])
+def test_an_exception_that_would_end_the_thread_fails_only_its_record(
+    shop: eventlog.Log, new_client: Callable[..., Client], kind: str, error: type[BaseException]
+) -> None:
+    client = new_client(kind)
+
+    async def bill(transaction: Any, order: eventlog.Record) -> None:
+        await client.bill(transaction, order)
+        if order.text == "b":
+            raise error
+
+    shop.inbox("billing", "orders", database=client.argument, apply=bill, tries=2).catch_up(LONG)
+    [letter] = shop.read("billing.dead-letters")
+    assert client.items() == "acd" and error.__name__.encode() in letter.headers["__dlq.errors.message"]
+
+
+def test_an_inbox_is_listed_during_its_first_batch(shop: eventlog.Log, database: Database) -> None:
+    states = []
+    inbox = shop.inbox("billing", "orders", database=database, apply=lambda *_: states.append(shop.health()["billing"]))
+    inbox.catch_up(LONG)
+    assert inbox.error is None and [health.state for health in states] == ["running"] * 4
+
+
 def test_a_standby_has_the_error_of_the_active_inbox(directory: Path, tmp_path: Path) -> None:
     database = new_sqlite(tmp_path / "shop.db")
     with eventlog.open(directory) as first, eventlog.open(directory) as second:

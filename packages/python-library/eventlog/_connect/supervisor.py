@@ -106,6 +106,7 @@ class Supervisor:
         if self._member is None:
             self._member = _core.Member(self._log.native, self._name)
             self.is_standby = False
+            self._set_error(self.error)  # so that it is listed even if its first batch never ends
         if adopts := self._member.is_adopting():
             self.disconnect()
         try:

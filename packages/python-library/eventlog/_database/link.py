@@ -261,12 +261,16 @@ class Link(ABC):
     def _blaming_handlers(self) -> Iterator[None]:
         try:
             yield
-        except FatalError:
+        except (FatalError, KeyboardInterrupt, GeneratorExit):
             raise
         except Exception as error:
             if "not authorized" in str(error):
                 error.add_note(ENDS_TRANSACTION)
             raise HandlerError(error) from None
+        except BaseException as cause:  # such as CancelledError, which would end the thread
+            failure = RuntimeError(f"the handler has raised {cause!r}")
+            failure.__cause__ = cause
+            raise HandlerError(failure) from None
 
     def _watching(self, *, may_idle: bool = False) -> AbstractContextManager[None]:
         if self._watchdog is None:
