@@ -1,6 +1,6 @@
 # Builds the test broker as one WebAssembly file. ./build runs this; src/components/wasm has the
 # code.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(eventlog_wasm LANGUAGES C CXX)
 set(CMAKE_CXX_STANDARD 20)
 file(REAL_PATH ${PROJECT_SOURCE_DIR}/../.. root)

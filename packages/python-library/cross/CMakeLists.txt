@@ -1,6 +1,6 @@
 # Builds the modules of the wheels for musl, macOS or Windows. Each needs only the libraries of its
 # system. `./dev release` fetches the dependencies, and passes their folder as TOOLS.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(eventlog_cross LANGUAGES C CXX)
 add_compile_options(-O2 -DNDEBUG -fvisibility=hidden -ffunction-sections -fdata-sections)
 add_link_options(-s)

@@ -1,7 +1,7 @@
 # Builds the wheels' modules for one architecture. Each statically links all libraries except glibc
 # and libgcc_s. The `build` script in this folder fetches the dependencies, and passes their folder
 # as TOOLS.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(eventlog_manylinux LANGUAGES C CXX)
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
