@@ -88,7 +88,7 @@ class Handler(BaseHTTPRequestHandler):
     do_PUT = do_DELETE = do_GET
 
 
-def write(producer: "subprocess.Popen[bytes]", stop: threading.Event) -> None:
+def write(producer: subprocess.Popen[bytes], stop: threading.Event) -> None:
     assert producer.stdin is not None
     block = b"".join(base64.b64encode(os.urandom(750)) + b"\n" for _ in range(1000))
     due = time.monotonic()

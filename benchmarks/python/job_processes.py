@@ -53,7 +53,7 @@ def produce(system: JobSystem) -> None:
 
 
 class Process(subprocess.Popen[str]):
-    def send(self, command: str) -> "Process":
+    def send(self, command: str) -> Process:
         print(command, file=self.stdin, flush=True)
         return self
 

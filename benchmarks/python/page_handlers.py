@@ -22,7 +22,7 @@ import psycopg
 import eventlog
 
 sys.path.append(str(Path(__file__).parents[2] / "tests/system/python"))
-from databases import postgres_server  # noqa: E402
+from databases import postgres_server  # type: ignore[attr-defined]  # noqa: E402
 
 PAGE = 1000
 ADD_ONE = "UPDATE balances SET cents = cents + %s WHERE account = %s"

@@ -3,7 +3,7 @@
 import builtins
 from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime
-from typing import Final, TypeAlias, final
+from typing import Final, final
 
 VERSION: Final[str]
 
@@ -253,9 +253,9 @@ def write(
 ) -> list[int]: ...
 
 # The stream, tags and types of each filter.
-_Query: TypeAlias = Sequence[tuple[str | None, Sequence[str], Sequence[str]]]
+type _Query = Sequence[tuple[str | None, Sequence[str], Sequence[str]]]
 # The stream, type, data, tags, expected version, schema version, metadata and former types of each event.
-_NewEvents: TypeAlias = Sequence[tuple[str, str, str | bytes, Sequence[str], int, int, dict[str, str], Sequence[str]]]
+type _NewEvents = Sequence[tuple[str, str, str | bytes, Sequence[str], int, int, dict[str, str], Sequence[str]]]
 
 class StoredEvent:
     position: int

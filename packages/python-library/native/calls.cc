@@ -1,8 +1,6 @@
 #include "calls.h"
 
-#include <chrono>
 #include <exception>
-#include <thread>
 
 #include "eventlog/errors.h"
 #include "python_function.h"
@@ -38,7 +36,7 @@ void Check(const absl::Status& status) {
 }
 
 bool GilRelease::GivesUp() {
-  Retake();
+  PyEval_RestoreThread(thread_);
   bool gives_up = true;
   try {
     gives_up = PyErr_CheckSignals() != 0 || nb::cast<bool>(waiter_gives_up());
@@ -49,41 +47,17 @@ bool GilRelease::GivesUp() {
   return gives_up;
 }
 
-// At shutdown, Python unwinds daemon threads that request the GIL, which would abort the process
-// inside a destructor. Sleep until the exit instead, as Python itself does from 3.14 on.
-[[noreturn]] static void SleepUntilExit() {
-  for (;;) std::this_thread::sleep_for(std::chrono::hours(1));
-}
-
-void GilRelease::Retake() {
-  try {
-    PyEval_RestoreThread(thread_);
-  } catch (...) {
-    SleepUntilExit();
-  }
-}
-
 std::exception_ptr GilRelease::Suspend(absl::FunctionRef<void()> call) {
-  Retake();
+  PyEval_RestoreThread(thread_);
   std::exception_ptr exception;
   try {
     if (PyErr_Occurred() != nullptr) throw nb::python_error();  // of GivesUp
     call();
   } catch (const std::exception&) {
     exception = std::current_exception();
-  } catch (...) {
-    SleepUntilExit();
   }
   thread_ = PyEval_SaveThread();
   return exception;
-}
-
-void CatchThreadExits() {
-  // The unwinding is not a C++ exception, so the pointer is null.
-  nb::register_exception_translator([](const std::exception_ptr& exception, void* /*payload*/) {
-    if (exception == nullptr) SleepUntilExit();
-    std::rethrow_exception(exception);
-  });
 }
 
 }  // namespace eventlog::python

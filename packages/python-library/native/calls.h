@@ -32,9 +32,6 @@ nb::str ToText(std::string_view bytes);
 nb::object ToException(const absl::Status& error);
 // Raises that exception unless the status is OK.
 void Check(const absl::Status& status);
-// Keeps the process from crashing if the interpreter's shutdown ends a daemon thread in Python code
-// that a binding has called. Call it once.
-void CatchThreadExits();
 template <typename T>
 T Check(absl::StatusOr<T> result) {
   Check(result.status());
@@ -45,7 +42,7 @@ T Check(absl::StatusOr<T> result) {
 class GilRelease {
  public:
   GilRelease() : thread_(PyEval_SaveThread()) {}
-  ~GilRelease() { Retake(); }
+  ~GilRelease() { PyEval_RestoreThread(thread_); }
   GilRelease(const GilRelease&) = delete;
   GilRelease& operator=(const GilRelease&) = delete;
 
@@ -56,8 +53,6 @@ class GilRelease {
   std::exception_ptr Suspend(absl::FunctionRef<void()> call);
 
  private:
-  void Retake();
-
   PyThreadState* thread_;
 };
 

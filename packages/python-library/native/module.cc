@@ -44,7 +44,6 @@ void AvoidLocksAtShutdown([[maybe_unused]] const nb::module_& module) {
 NB_MODULE(_core, module) {
   using namespace eventlog::python;
   nb::set_leak_warnings(false);  // daemon threads and forked children never free their objects
-  CatchThreadExits();
   module.attr("VERSION") = EVENTLOG_VERSION;
   BindProcess(module);
   BindRecords(module);

@@ -238,10 +238,6 @@ void BindRecords(nb::module_& module) {
       .def_prop_ro("headers", [](Self self) { return ToDict(self.headers); })
       .def_prop_ro("has_key", [](Self self) { return self.key.has_value(); })
       .def_ro("is_delete", &ReadRecord::is_delete)
-#if PY_VERSION_HEX < 0x030C0000  // later versions derive this method from the slot
-      .def("__buffer__",
-           [](Self self, int) { return Owned(PyMemoryView_FromObject(self.value.ptr())); })
-#endif
       .def("__repr__", Describe);
   module.def("make_record", MakeRecord);
 }

@@ -57,7 +57,7 @@ class Shop:
         self.log = eventlog.open(directory)
         processes.callback(self.log.close)
 
-    def other(self, directory: Path, database: Database) -> "Shop":
+    def other(self, directory: Path, database: Database) -> Shop:
         return Shop(self._command, self._processes, directory, database)
 
     def create_tables(self) -> None:

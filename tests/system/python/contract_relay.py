@@ -38,7 +38,7 @@ class Shop:
         self.log = eventlog.open(directory)
         processes.enter_context(self.log)
 
-    def other(self, name: str, database: Database | None = None) -> "Shop":
+    def other(self, name: str, database: Database | None = None) -> Shop:
         directory = self.directory.with_name(name)
         return Shop(self._language, self._cli, self._processes, directory, database or self.database)
 

@@ -104,7 +104,7 @@ class Bank:
         self._is_cpp = is_cpp
         self._opened = opened
 
-    def other(self, name: str) -> "Bank":
+    def other(self, name: str) -> Bank:
         return Bank(self.directory.with_name(name), self.database, self._is_cpp, self._opened)
 
     def add(self, *numbers: int, kind: str = "In") -> int:

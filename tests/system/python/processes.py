@@ -11,13 +11,10 @@ from concurrent.futures import Future
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from threading import Thread
-from typing import TypeVar
 
 import pytest
 
 import eventlog
-
-_T = TypeVar("_T")
 
 ROOT = Path(__file__).resolve().parents[3]
 LONG = 60
@@ -38,9 +35,9 @@ def eventually(holds: Callable[[], object]) -> None:
         time.sleep(0.002)
 
 
-def in_thread(function: Callable[[], _T]) -> Future[_T]:
+def in_thread[T](function: Callable[[], T]) -> Future[T]:
     """Runs a function on a daemon thread, so that a hang fails its test instead of blocking the exit."""
-    future: Future[_T] = Future()
+    future: Future[T] = Future()
 
     def run() -> None:
         try:

@@ -169,7 +169,7 @@ class Color(enum.Enum):
 @dataclass(frozen=True)
 class Line:
     price: Decimal
-    parts: "tuple[Line, ...]" = ()
+    parts: tuple[Line, ...] = ()
 
 
 @eventlog.event

@@ -3,7 +3,6 @@
 import asyncio
 import inspect
 import socket
-import sqlite3
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -187,8 +186,6 @@ def test_an_inbox_stops_if_a_handler_continues_outside_its_transaction(
 def test_an_engine_in_autocommit_mode_has_transactions(
     shop: eventlog.Log, new_client: Callable[..., Client], kind: str, options: dict[str, Any]
 ) -> None:
-    if "connect_args" in options and not hasattr(sqlite3.Connection, "autocommit"):
-        pytest.skip("needs Python 3.12")
     client, failures = new_client(kind, **options), ["c"]
 
     async def bill(session: Any, order: eventlog.Record) -> None:

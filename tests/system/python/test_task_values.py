@@ -90,7 +90,7 @@ def random_value(rng: random.Random, depth: int) -> tuple[Any, Any]:
     key_hint, keys = rng.choice(LEAVES[:2] * 9 + LEAVES)
     holder = make_dataclass("Holder", [("part", hint)])
     shapes: list[tuple[Any, Any]] = [
-        (list[hint], [value, value]),
+        (list[hint], [value, value]),  # type: ignore[valid-type]
         (tuple[hint, kind], (value, values[0])),  # type: ignore[valid-type]
         (dict[key_hint, hint], dict.fromkeys(keys, value)),  # type: ignore[valid-type]
         (frozenset[key_hint], frozenset(keys[:1])),  # type: ignore[valid-type]
@@ -176,7 +176,7 @@ def test_only_the_annotations_that_are_needed_are_evaluated(log: Log) -> None:
     jobs = log.queue("jobs", timeout=0)
 
     @jobs.task
-    async def rename(item: "Item", share: "Fraction | None" = None) -> "Item":
+    async def rename(item: Item, share: Fraction | None = None) -> Item:
         return Item(item.name.upper())
 
     with freeze_time("2030-01-01"):
@@ -213,7 +213,7 @@ def test_an_annotated_value_is_never_replaced_by_its_json(tmp_path: Path) -> Non
 
 
 def declare_send(log: Log, module: str, calls: list[str], **options: Any) -> Any:
-    names = {"__name__": module, "calls": calls}
+    names: dict[str, Any] = {"__name__": module, "calls": calls}
     exec("def send(): calls.append(__name__)", names)
     return log.queue("jobs", timeout=0, unknown_task_timeout=3600).task(**options)(names["send"])
 

@@ -202,7 +202,7 @@ def test_time_limits_interrupt_threads_and_coroutines(log: Log) -> None:
         raise TimeoutError("its own")
 
     class Endless:
-        def __await__(self) -> Generator[object, None, None]:
+        def __await__(self) -> Generator[object]:
             return asyncio.sleep(1000).__await__()
 
     spin.put()

@@ -19,7 +19,7 @@ def test_a_wrong_event_class_or_handler_is_a_type_error(checker: str, tmp_path: 
     source = Path(__file__).with_name("planted_type_errors.py").read_text().replace("  # type: ignore", "")
     (tmp_path / "planted.py").write_text(source)
     package = str(ROOT / "packages/python-library")
-    (tmp_path / "pyrightconfig.json").write_text(f'{{"extraPaths": ["{package}"], "pythonVersion": "3.11"}}')
+    (tmp_path / "pyrightconfig.json").write_text(f'{{"extraPaths": ["{package}"], "pythonVersion": "3.14"}}')
     # Without the installed packages, mypy need not analyze Django and SQLAlchemy.
     mypy = [sys.executable, "-m", "mypy", "--strict", "--follow-imports=silent", "--no-site-packages"]
     output = subprocess.run(

@@ -48,7 +48,7 @@ from eventlog._worker.run import Capacity, Run
 
 _MAX_TRIES = 1_000_000
 
-open_replacements: "list[Callable[[str], Log]]" = []  # see eventlog.testing
+open_replacements: list[Callable[[str], Log]] = []  # see eventlog.testing
 
 
 class Log:

@@ -1,10 +1,8 @@
 """Job queues: each job is delivered to one worker."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
 from datetime import datetime
-from typing import Any, Literal, ParamSpec, TypeVar, overload
+from typing import Any, Literal, overload
 
 from eventlog import _core
 from eventlog._base.arguments import Bytes, Headers, check_choice, check_name, check_number, with_defaults
@@ -25,9 +23,6 @@ from eventlog._jobs.task import Task, call_of
 from eventlog._topics.topic import record_at
 from eventlog._worker.attempt import ChildHook, Handling, Hook
 from eventlog._worker.run import Capacity, Run
-
-_P = ParamSpec("_P")
-_R = TypeVar("_R")
 
 _SCRIPTS = ("__main__", "__mp_main__")  # another process imports such a module under its real name
 
@@ -70,9 +65,9 @@ class Queue(Reader):
         return self._topic.send(value, key=key, headers=headers, timestamp=due)
 
     @overload
-    def task(self, function: Callable[_P, _R], /) -> Task[_P, _R]: ...
+    def task[**P, R](self, function: Callable[P, R], /) -> Task[P, R]: ...
     @overload
-    def task(
+    def task[**P, R](
         self,
         /,
         *,
@@ -85,10 +80,10 @@ class Queue(Reader):
         zone: str | None = None,
         missed: str | None = None,
         overlap: bool | None = None,
-    ) -> Callable[[Callable[_P, _R]], Task[_P, _R]]: ...
-    def task(
+    ) -> Callable[[Callable[P, R]], Task[P, R]]: ...
+    def task[**P, R](
         self,
-        function: Callable[_P, _R] | None = None,
+        function: Callable[P, R] | None = None,
         /,
         *,
         name: str | None = None,
@@ -100,7 +95,7 @@ class Queue(Reader):
         zone: str | None = None,
         missed: str | None = None,
         overlap: bool | None = None,
-    ) -> Task[_P, _R] | Callable[[Callable[_P, _R]], Task[_P, _R]]:
+    ) -> Task[P, R] | Callable[[Callable[P, R]], Task[P, R]]:
         """Registers a function as a task of this queue: `@mails.task` or `@mails.task(tries=5)`.
 
         name: how a stored job refers to the function; its own module and name by default. Pass the old name after
@@ -119,7 +114,7 @@ class Queue(Reader):
             raise ValueError("time_limit must be more than 0")
         schedule = parse_schedule(cron=cron, every=every, zone=zone, missed=missed, overlap=overlap)
 
-        def add(function: Callable[_P, _R]) -> Task[_P, _R]:
+        def add(function: Callable[P, R]) -> Task[P, R]:
             if not callable(function):
                 raise TypeError(f"a task must be a function, not {type(function).__name__}; to set its name, use name=")
             its_name = check_name(function.__name__ if name is None else name, "task")

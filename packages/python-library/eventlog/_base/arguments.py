@@ -4,17 +4,17 @@ import math
 import os
 from collections.abc import Iterable, Mapping
 from datetime import datetime
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from eventlog import _core
 from eventlog._base.time import Duration, to_millis, to_seconds
 
-Bytes: TypeAlias = str | bytes | bytearray | memoryview
-Value: TypeAlias = Bytes | _core.Delete
-Headers: TypeAlias = Mapping[str, Bytes] | Iterable[tuple[str, Bytes]]
-Place: TypeAlias = Literal["start", "end"] | datetime | int
+type Bytes = str | bytes | bytearray | memoryview
+type Value = Bytes | _core.Delete
+type Headers = Mapping[str, Bytes] | Iterable[tuple[str, Bytes]]
+type Place = Literal["start", "end"] | datetime | int
 """Where to start or stop: a time, an offset, or a negative number of records before the end."""
-Durability: TypeAlias = Literal["disk", "process"]
+type Durability = Literal["disk", "process"]
 
 _MAX_INT64 = 2**63 - 1
 
@@ -48,7 +48,7 @@ def with_defaults(headers: Headers | None, defaults: Mapping[str, Bytes]) -> Hea
         return defaults
     if isinstance(headers, Mapping):
         return {**defaults, **headers}
-    if isinstance(headers, Bytes) or not isinstance(headers, Iterable):
+    if isinstance(headers, str | bytes | bytearray | memoryview) or not isinstance(headers, Iterable):
         return headers
     pairs = list(headers)
     names = [pair[0] for pair in pairs if isinstance(pair, tuple | list) and pair]

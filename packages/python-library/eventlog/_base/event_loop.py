@@ -1,7 +1,5 @@
 """The event loop that all `async def` tasks of a process share."""
 
-from __future__ import annotations
-
 import threading
 from typing import TYPE_CHECKING
 

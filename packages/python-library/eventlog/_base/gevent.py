@@ -34,7 +34,7 @@ class NativeThread:
             self._is_running.release()
 
 
-def _primitives(name: str) -> "tuple[Callable[..., object], Callable[[], threading.Lock], Callable[[], int]]":
+def _primitives(name: str) -> tuple[Callable[..., object], Callable[[], threading.Lock], Callable[[], int]]:
     if has_greenlets():
         originals = sys.modules["gevent.monkey"].get_original
         start, new_lock, get_ident = originals("_thread", ["start_new_thread", "allocate_lock", "get_ident"])

@@ -2,9 +2,8 @@
 
 import math
 from datetime import UTC, datetime, timedelta
-from typing import TypeAlias
 
-Duration: TypeAlias = timedelta | float
+type Duration = timedelta | float
 
 MAX_BACKOFF = 3600.0
 

@@ -1,7 +1,5 @@
 """The points at which `eventlog.opentelemetry` propagates a trace."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import AbstractContextManager, nullcontext
 from typing import Protocol

@@ -14,7 +14,7 @@ from contextlib import suppress
 from contextvars import ContextVar
 from functools import partial
 from types import BuiltinFunctionType
-from typing import TYPE_CHECKING, ParamSpec, TypeVar
+from typing import TYPE_CHECKING
 
 from eventlog._base.errors import logger
 from eventlog._base.per_process import PerProcess
@@ -25,8 +25,6 @@ if sys.platform == "win32":
 if TYPE_CHECKING:
     from concurrent.futures import Executor
 
-_P = ParamSpec("_P")
-_R = TypeVar("_R")
 
 _MAX_THREADS = 32  # of `in_thread`; concurrent writes share an fsync
 
@@ -54,7 +52,7 @@ class WaitLimit:
     def shorten(self) -> None:
         self.deadline = min(self.deadline, monotonic() + CLOSE_TIMEOUT)
 
-    def run(self, function: Callable[[], _R]) -> _R:
+    def run[R](self, function: Callable[[], R]) -> R:
         token = _wait_limit.set(self)
         try:
             return function()
@@ -108,7 +106,7 @@ async def wait_async(fd: int, deadline: float) -> None:
         os.close(own)
 
 
-def _new_executor() -> "Executor":
+def _new_executor() -> Executor:
     """Not the event loop's default executor, whose few threads the application may occupy with long waits."""
     from concurrent.futures import ThreadPoolExecutor
 
@@ -118,7 +116,7 @@ def _new_executor() -> "Executor":
 _executor = PerProcess(_new_executor).get
 
 
-async def in_thread(function: Callable[_P, _R], *args: _P.args, **kwargs: _P.kwargs) -> _R:
+async def in_thread[**P, R](function: Callable[P, R], *args: P.args, **kwargs: P.kwargs) -> R:
     """Runs a call on a thread. A cancelled task still waits for it, or it would not know what was done."""
     import asyncio
 

@@ -2,11 +2,8 @@
 
 import sys
 from collections.abc import Callable, Sequence
-from typing import TypeVar
 
 from eventlog._database.link import HandlerError
-
-_T = TypeVar("_T")
 
 
 class Batches:
@@ -20,7 +17,7 @@ class Batches:
         self._limit = sys.maxsize
         self._suspects = 0  # one of this many next items fails
 
-    def apply_first(self, items: Sequence[_T], transact: Callable[[Sequence[_T]], object]) -> int:
+    def apply_first[T](self, items: Sequence[T], transact: Callable[[Sequence[T]], object]) -> int:
         """Commits the first items, and returns their number. Raises `HandlerError` only if the very first one fails."""
         count = len(items)
         while True:

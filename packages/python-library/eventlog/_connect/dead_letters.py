@@ -1,7 +1,7 @@
 """The dead letters of connectors, in the format of the C++ library."""
 
 from collections.abc import Sequence
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from eventlog import _core
 from eventlog._base.time import to_millis
@@ -9,7 +9,7 @@ from eventlog._base.time import to_millis
 _PREFIX = "__dlq.errors."
 _MAX_REASON = 4096
 
-StoredHeaders: TypeAlias = Sequence[tuple[bytes | str, bytes | str | None]]
+type StoredHeaders = Sequence[tuple[bytes | str, bytes | str | None]]
 
 
 class Event(NamedTuple):
@@ -24,7 +24,7 @@ class Event(NamedTuple):
     millis: int | None
 
     @staticmethod
-    def of(record: _core.Record) -> "Event":
+    def of(record: _core.Record) -> Event:
         key, value = record.key if record.has_key else None, None if record.is_delete else record.value
         headers, millis = list(record.headers.items()), to_millis(record.timestamp)
         return Event(

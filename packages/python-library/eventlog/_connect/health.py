@@ -1,13 +1,13 @@
 """The health that relays, inboxes and views store in the log."""
 
 from datetime import UTC, datetime
-from typing import Literal, NamedTuple, TypeAlias, cast, get_args
+from typing import Literal, NamedTuple, cast, get_args
 
 from eventlog import _core
 from eventlog._base.errors import Error, Reason, in_python
 from eventlog._topics.log_state import LogState
 
-_State: TypeAlias = Literal["running", "retrying", "stopped", "closed", "lost"]
+type _State = Literal["running", "retrying", "stopped", "closed", "lost"]
 
 
 class FailingRecord(NamedTuple):
@@ -54,4 +54,4 @@ def read_health(log: LogState) -> dict[str, Health]:
 
 
 def _to_error(message: str, reason: str) -> Error:
-    return Error(in_python(message), cast(Reason, reason) if reason in get_args(Reason) else "UNKNOWN")
+    return Error(in_python(message), cast(Reason, reason) if reason in get_args(Reason.__value__) else "UNKNOWN")

@@ -1,7 +1,6 @@
 """The table in which a database keeps the offsets of its inboxes. The C++ library uses the same one."""
 
 from collections.abc import Iterable
-from typing import TypeAlias
 
 from eventlog import _core
 from eventlog._base.errors import Error
@@ -10,8 +9,8 @@ from eventlog._database.link import Link
 from eventlog._database.tables import TableName, locate
 from eventlog._topics.log_state import LogState
 
-Place: TypeAlias = tuple[str, int]  # a topic and a partition
-Positions: TypeAlias = dict[Place, _core.Position]
+type Place = tuple[str, int]  # a topic and a partition
+type Positions = dict[Place, _core.Position]
 
 _CREATE = """CREATE TABLE {table} (connector text, topic text, partition int, next_offset bigint NOT NULL,
     leader_epoch int NOT NULL, metadata text NOT NULL, PRIMARY KEY (connector, topic, partition))"""

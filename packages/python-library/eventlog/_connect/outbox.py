@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from contextlib import closing, suppress
 from datetime import datetime
 from functools import partial
-from typing import Any, NamedTuple, ParamSpec, TypeVar, overload
+from typing import Any, NamedTuple, overload
 
 from eventlog import _core
 from eventlog._base.arguments import Bytes, Headers, Value
@@ -26,9 +26,6 @@ from eventlog._jobs.job_ref import JobRef
 from eventlog._jobs.task import Task, TrackedTask, call_of
 from eventlog._topics.items import Item, with_headers
 from eventlog._topics.log_state import LogState
-
-_P = ParamSpec("_P")
-_R = TypeVar("_R")
 
 
 class Backlog(NamedTuple):
@@ -106,11 +103,11 @@ class Outbox(Connector):
         await self._ainsert(transaction, self._rows(topic, with_headers(values, headers), None))
 
     @overload
-    def put(self, transaction: Any, task: Task[_P, Any], /, *args: _P.args, **kwargs: _P.kwargs) -> None: ...
+    def put[**P](self, transaction: Any, task: Task[P, Any], /, *args: P.args, **kwargs: P.kwargs) -> None: ...
     @overload
-    def put(
-        self, transaction: Any, task: TrackedTask[_P, _R], /, *args: _P.args, **kwargs: _P.kwargs
-    ) -> JobRef[_R]: ...
+    def put[**P, R](
+        self, transaction: Any, task: TrackedTask[P, R], /, *args: P.args, **kwargs: P.kwargs
+    ) -> JobRef[R]: ...
     def put(
         self, transaction: Any, task: Task[..., Any] | TrackedTask[..., Any], /, *args: Any, **kwargs: Any
     ) -> JobRef[Any] | None:
@@ -127,11 +124,11 @@ class Outbox(Connector):
         return ref
 
     @overload
-    async def aput(self, transaction: Any, task: Task[_P, Any], /, *args: _P.args, **kwargs: _P.kwargs) -> None: ...
+    async def aput[**P](self, transaction: Any, task: Task[P, Any], /, *args: P.args, **kwargs: P.kwargs) -> None: ...
     @overload
-    async def aput(
-        self, transaction: Any, task: TrackedTask[_P, _R], /, *args: _P.args, **kwargs: _P.kwargs
-    ) -> JobRef[_R]: ...
+    async def aput[**P, R](
+        self, transaction: Any, task: TrackedTask[P, R], /, *args: P.args, **kwargs: P.kwargs
+    ) -> JobRef[R]: ...
     async def aput(
         self, transaction: Any, task: Task[..., Any] | TrackedTask[..., Any], /, *args: Any, **kwargs: Any
     ) -> JobRef[Any] | None:

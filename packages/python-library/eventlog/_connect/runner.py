@@ -15,8 +15,8 @@ from eventlog._topics.log_state import LogState
 
 _STEP_SECONDS = 10.0  # how long `close` and a fork wait for the current step
 
-_runners: "weakref.WeakSet[Runner]" = weakref.WeakSet()
-_forking: dict[int, "list[Runner]"] = {}  # the paused runners, by forking thread
+_runners: weakref.WeakSet[Runner] = weakref.WeakSet()
+_forking: dict[int, list[Runner]] = {}  # the paused runners, by forking thread
 
 
 class Runner:

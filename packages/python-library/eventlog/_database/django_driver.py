@@ -2,7 +2,7 @@
 
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
-from typing import Any, TypeVar
+from typing import Any
 
 from asgiref.sync import async_to_sync, sync_to_async
 from django.db import connections, transaction
@@ -14,8 +14,6 @@ from eventlog._database.kinds import DIALECTS
 from eventlog._database.link import ENDS_TRANSACTION, Link
 from eventlog._database.own_loop import OwnLoop
 from eventlog._database.statements import Steps
-
-_T = TypeVar("_T")
 
 
 class DjangoDriver(Driver):
@@ -35,10 +33,10 @@ class DjangoDriver(Driver):
         wrapper = connections[self._alias]
         return _JoinedLink(wrapper) if self.dialect == "sqlite" and wrapper.in_atomic_block else None
 
-    async def arun(self, transaction: Any, steps: Steps[_T]) -> _T:
+    async def arun[T](self, transaction: Any, steps: Steps[T]) -> T:
         return await sync_to_async(self.run)(transaction, steps)
 
-    def query(self, steps: Steps[_T]) -> _T:
+    def query[T](self, steps: Steps[T]) -> T:
         return self.run(connections[self._alias], steps)
 
     def _connect(self) -> Link:

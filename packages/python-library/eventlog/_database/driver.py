@@ -2,14 +2,12 @@
 
 from abc import ABC, abstractmethod
 from contextlib import closing
-from typing import Any, TypeVar
+from typing import Any
 
 from eventlog._database.kinds import Dialect
 from eventlog._database.link import Link
 from eventlog._database.statements import Steps, arun, run
 from eventlog._database.watchdog import within_deadline
-
-_T = TypeVar("_T")
 
 
 class Driver(ABC):
@@ -39,14 +37,14 @@ class Driver(ABC):
         """
         return None
 
-    def run(self, transaction: Any, steps: Steps[_T]) -> _T:
+    def run[T](self, transaction: Any, steps: Steps[T]) -> T:
         """Runs statements in the application's transaction."""
         return run(transaction, steps, self._engine)
 
-    async def arun(self, transaction: Any, steps: Steps[_T]) -> _T:
+    async def arun[T](self, transaction: Any, steps: Steps[T]) -> T:
         return await arun(transaction, steps, self._engine)
 
-    def query(self, steps: Steps[_T]) -> _T:
+    def query[T](self, steps: Steps[T]) -> T:
         """Runs statements on a new connection. With Django, they see the calling thread's open transaction."""
         with closing(self.connect()) as link, link.transaction():
             return link.run(steps)

@@ -1,10 +1,10 @@
 """Recognizes the objects of drivers, without importing any."""
 
 import sys
-from typing import Literal, TypeAlias
+from typing import Literal
 
-Dialect: TypeAlias = Literal["sqlite", "postgres"]
-Kind: TypeAlias = Literal["sqlite3", "psycopg2", "psycopg", "async psycopg", "asyncpg"]
+type Dialect = Literal["sqlite", "postgres"]
+type Kind = Literal["sqlite3", "psycopg2", "psycopg", "async psycopg", "asyncpg"]
 
 DIALECTS: dict[str, Dialect] = {"sqlite": "sqlite", "postgresql": "postgres"}
 """By the names that SQLAlchemy and Django use."""

@@ -4,7 +4,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import AbstractContextManager, closing, contextmanager, nullcontext, suppress
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from eventlog._base.errors import Error
 from eventlog._base.waiting import wait
@@ -12,8 +12,6 @@ from eventlog._database.kinds import Dialect, is_instance, kind_of
 from eventlog._database.own_loop import OwnLoop
 from eventlog._database.statements import Rows, Statement, Steps, drive
 from eventlog._database.watchdog import Watchdog
-
-_T = TypeVar("_T")
 
 ENDS_TRANSACTION = "eventlog ends this transaction: do not commit it or roll it back"
 
@@ -60,7 +58,7 @@ class Link(ABC):
         self._is_borrowed = False
         self._was_notified = False  # during a statement, perhaps of a commit that it did not see
 
-    def watch(self, connect: "Callable[[], Link]") -> None:
+    def watch(self, connect: Callable[[], Link]) -> None:
         """Makes calls fail if the server vanishes. Only for a connection of PostgreSQL that is not borrowed."""
         self._connect = connect
         self._watchdog = Watchdog(self._fileno())
@@ -80,7 +78,7 @@ class Link(ABC):
         self.execute(sql, **parameters)  # SQLite has RETURNING only since 3.35
         return int(self.execute("SELECT changes()")[0][0])
 
-    def run(self, steps: Steps[_T]) -> _T:
+    def run[T](self, steps: Steps[T]) -> T:
         """Runs statements as `execute` does."""
         return drive(steps, self._run)
 

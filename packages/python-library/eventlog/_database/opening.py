@@ -1,7 +1,7 @@
 """Chooses the driver for the argument `database`."""
 
 from collections.abc import Awaitable, Callable
-from typing import Any, Protocol, TypeAlias
+from typing import Any, Protocol
 
 from eventlog._database.driver import Driver
 from eventlog._database.function_driver import PostgresFunctionDriver, SqliteFunctionDriver
@@ -16,7 +16,7 @@ class _DjangoConnection(Protocol):
     def get_autocommit(self) -> Any: ...
 
 
-Database: TypeAlias = _Engine | _DjangoConnection | Callable[[], Any]
+type Database = _Engine | _DjangoConnection | Callable[[], Any]
 """An engine or a session factory of SQLAlchemy, a Django connection, or a function that returns a new connection of
 `sqlite3`, psycopg or asyncpg. Each may be asynchronous."""
 

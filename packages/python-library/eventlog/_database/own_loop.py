@@ -1,18 +1,14 @@
 """Lets synchronous code call asynchronous drivers and handlers."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from eventlog._base.waiting import in_event_loop, in_thread
 
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
-
-_T = TypeVar("_T")
 
 
 class OwnLoop:
@@ -21,7 +17,7 @@ class OwnLoop:
     def __init__(self) -> None:
         self._loop: AbstractEventLoop | None = None
 
-    def run(self, awaitable: Awaitable[_T]) -> _T:
+    def run[T](self, awaitable: Awaitable[T]) -> T:
         import asyncio
         from concurrent.futures import ThreadPoolExecutor
 

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from sqlalchemy import Connection, StaticPool
 from sqlalchemy.orm import Session
@@ -14,8 +14,6 @@ from eventlog._database.kinds import DIALECTS
 from eventlog._database.link import ENDS_TRANSACTION, Link
 from eventlog._database.own_loop import OwnLoop
 from eventlog._database.statements import Rows, Statement, binds_of, execute, statement
-
-_T = TypeVar("_T")
 
 _DRIVERS = ("pysqlite", "aiosqlite", "psycopg", "psycopg2", "asyncpg")
 
@@ -36,7 +34,7 @@ class SqlalchemyDriver(Driver):
             loop.close()
 
     @classmethod
-    def of_engine(cls, engine: Any) -> "SqlalchemyDriver":
+    def of_engine(cls, engine: Any) -> SqlalchemyDriver:
         if not hasattr(engine, "sync_engine"):
             return cls(engine, Session)
         from sqlalchemy.ext.asyncio import AsyncSession
@@ -44,7 +42,7 @@ class SqlalchemyDriver(Driver):
         return cls(engine.sync_engine, partial(AsyncSession, expire_on_commit=False))
 
     @classmethod
-    def of_sessions(cls, new_session: Callable[[], Any], first: Any) -> "SqlalchemyDriver":
+    def of_sessions(cls, new_session: Callable[[], Any], first: Any) -> SqlalchemyDriver:
         session = getattr(first, "sync_session", first)
         binds = {*binds_of(session).values()} if session.bind is None else {session.bind}
         if len(binds) != 1:
@@ -81,7 +79,7 @@ class SqlalchemyDriver(Driver):
         return connection
 
 
-def _call(engine: Any, loop: OwnLoop, function: Callable[[], _T]) -> _T:
+def _call[T](engine: Any, loop: OwnLoop, function: Callable[[], T]) -> T:
     return loop.run(greenlet_spawn(function)) if engine.dialect.is_async else function()
 
 

@@ -9,13 +9,11 @@ import sys
 from collections.abc import Callable, Generator, Mapping
 from contextlib import closing
 from functools import lru_cache, partial
-from typing import Any, Literal, NamedTuple, TypeAlias, TypeVar
+from typing import Any, Literal, NamedTuple
 
 from eventlog._database.kinds import is_async_session, is_django, is_instance, is_session, kind_of
 
-_T = TypeVar("_T")
-
-Rows: TypeAlias = list[tuple[Any, ...]]
+type Rows = list[tuple[Any, ...]]
 
 
 class Statement(NamedTuple):
@@ -24,10 +22,10 @@ class Statement(NamedTuple):
     """With a list, which only SQLite accepts, the statement runs once for each element."""
 
 
-Steps: TypeAlias = Generator[Statement, Rows, _T]
+type Steps[T] = Generator[Statement, Rows, T]
 """Yields statements, and receives their rows. This lets synchronous and asynchronous calls share their logic."""
 
-_Style: TypeAlias = Literal["named", "percent", "dollar"]
+type _Style = Literal["named", "percent", "dollar"]
 _ENGINE_STYLES: dict[str, _Style] = {"pysqlite": "named", "aiosqlite": "named", "asyncpg": "dollar"}
 _TOKEN = re.compile(r"""'[^']*'|"[^"]*"|(?<![:\w]):(\w+)""")
 
@@ -36,7 +34,7 @@ def statement(sql: str, **parameters: object) -> Statement:
     return Statement(sql, parameters)
 
 
-def run(target: Any, steps: Steps[_T], engine: Any = None) -> _T:
+def run[T](target: Any, steps: Steps[T], engine: Any = None) -> T:
     """Runs the steps in the open transaction of a connection, cursor or session.
 
     `engine` selects the connection of a session that has several.
@@ -44,7 +42,7 @@ def run(target: Any, steps: Steps[_T], engine: Any = None) -> _T:
     return drive(steps, partial(execute, _connection_of(target, engine)))
 
 
-def drive(steps: Steps[_T], execute: Callable[[Statement], Rows]) -> _T:
+def drive[T](steps: Steps[T], execute: Callable[[Statement], Rows]) -> T:
     try:
         step = next(steps)
         while True:
@@ -53,7 +51,7 @@ def drive(steps: Steps[_T], execute: Callable[[Statement], Rows]) -> _T:
         return end.value  # type: ignore[no-any-return]
 
 
-async def arun(target: Any, steps: Steps[_T], engine: Any = None) -> _T:
+async def arun[T](target: Any, steps: Steps[T], engine: Any = None) -> T:
     """As `run`, for asynchronous drivers."""
     if is_instance(target, "sqlalchemy.ext.asyncio", "async_scoped_session"):
         target = target()

@@ -23,7 +23,7 @@ class TableName(NamedTuple):
     def __str__(self) -> str:
         return f"{self.schema}.{self.name}" if self.schema else self.name
 
-    def sibling(self, name: str) -> "TableName":
+    def sibling(self, name: str) -> TableName:
         return TableName(self.schema, name)
 
     def exists(self, link: Link) -> bool:

@@ -7,22 +7,19 @@ import socket
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from typing import TypeVar
 
 from eventlog._base.errors import Error
 from eventlog._base.waiting import monotonic
-
-_T = TypeVar("_T")
 
 RESPONSE_SECONDS = 15.0  # for connecting, and for statements that wait for nothing
 _CHECK_SECONDS = 5.0
 
 
-def within_deadline(function: Callable[[], _T], discard: Callable[[_T], object]) -> _T:
+def within_deadline[T](function: Callable[[], T], discard: Callable[[T], object]) -> T:
     """Calls a function that connects. If it returns too late, `discard` receives its result."""
     from concurrent.futures import Future
 
-    outcome: Future[_T] = Future()
+    outcome: Future[T] = Future()
 
     def call() -> None:
         try:

@@ -1,14 +1,12 @@
 """Aggregates: entities whose state is computed from their stream."""
 
-from __future__ import annotations
-
 import threading
 from collections import OrderedDict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime
 from functools import partial
-from typing import Any, Generic, NamedTuple, TypeVar, TypeVarTuple
+from typing import Any, NamedTuple, TypeVarTuple
 
 from eventlog import _core
 from eventlog._base.arguments import check_name, check_number
@@ -33,7 +31,6 @@ from eventlog._events.store_state import Restart, StoreState, check_is_plain
 from eventlog._serialization import json_codec
 from eventlog._serialization.comparison import state_difference
 
-_S = TypeVar("_S")
 _Ts = TypeVarTuple("_Ts")
 
 _MOST_REAPPLIED_EVENTS = 16  # at each load of a handler that alternates between loads and appends
@@ -145,7 +142,7 @@ class Loaded:
         return state
 
 
-class Aggregates(Generic[_S]):
+class Aggregates[S]:
     """The aggregates of one category, from `EventStore.aggregates`. An `id` is a str, an int or a UUID."""
 
     def __init__(self, store: StoreState, category: str, definition: Definition, cached_states: int) -> None:
@@ -162,13 +159,13 @@ class Aggregates(Generic[_S]):
             raise ValueError(f"the ID of an aggregate cannot be {id!r}")
         return f"{self._category}-{id}"
 
-    def load(self, id: object, *, at: int | datetime | None = None) -> _S:
+    def load(self, id: object, *, at: int | datetime | None = None) -> S:
         """Returns the current state, or that after the events up to the position or time `at`."""
         return self.load_with_version(id)[0] if at is None else self._load_past(self.stream(id), at)
 
-    def load_with_version(self, id: object) -> tuple[_S, int]:
+    def load_with_version(self, id: object) -> tuple[S, int]:
         """Also returns the stream's version, for `expected_version`."""
-        results: list[tuple[_S, int]] = []
+        results: list[tuple[S, int]] = []
 
         def handle(command: _core.Command) -> None:
             loaded = self._load_in(command, self.stream(id))
@@ -193,13 +190,13 @@ class Aggregates(Generic[_S]):
     def execute(
         self,
         id: object,
-        decide: Callable[[_S, *_Ts], object],
+        decide: Callable[[S, *_Ts], object],
         *args: *_Ts,
         command_id: str | None = None,
         expected_version: int | None = None,
         metadata: Mapping[str, str] | None = None,
         caused_by: Recorded[object] | None = None,
-    ) -> CommandResult[_S]:
+    ) -> CommandResult[S]:
         """Calls `decide(state, *args)`, and applies and appends what it returns: an event, a list of events, or None.
 
         If the stream changes in between, it starts over, so `decide` must have no side effects. An exception from
@@ -216,32 +213,32 @@ class Aggregates(Generic[_S]):
 
         return self._execute(self.stream(id), new_events, command_id, expected_version)
 
-    async def aload(self, id: object, *, at: int | datetime | None = None) -> _S:
+    async def aload(self, id: object, *, at: int | datetime | None = None) -> S:
         """Like `load`, without blocking the event loop."""
         return await in_thread(self.load, id, at=at)
 
     async def aexecute(
         self,
         id: object,
-        decide: Callable[[_S, *_Ts], object],
+        decide: Callable[[S, *_Ts], object],
         *args: *_Ts,
         command_id: str | None = None,
         expected_version: int | None = None,
         metadata: Mapping[str, str] | None = None,
         caused_by: Recorded[object] | None = None,
-    ) -> CommandResult[_S]:
+    ) -> CommandResult[S]:
         """Like `execute`, on a thread. A cancelled call may still commit, so pass a `command_id`."""
-        execute: Callable[..., CommandResult[_S]] = partial(self.execute, id, decide, *args)
+        execute: Callable[..., CommandResult[S]] = partial(self.execute, id, decide, *args)
         return await in_thread(
             execute, command_id=command_id, expected_version=expected_version, metadata=metadata, caused_by=caused_by
         )
 
     def _execute(
         self, stream: str, new_events: Callable[[Loaded], list[NewEvent]], command_id: str | None, expected: int | None
-    ) -> CommandResult[_S]:
+    ) -> CommandResult[S]:
         if expected is not None:
             check_number(expected, "expected_version", -1)
-        states: list[_S] = []
+        states: list[S] = []
 
         def handle(command: _core.Command) -> None:
             command.set_target(stream)
@@ -284,7 +281,7 @@ class Aggregates(Generic[_S]):
             raise Restart(str(error)) from None
         return folder
 
-    def _load_past(self, stream: str, at: int | datetime) -> _S:
+    def _load_past(self, stream: str, at: int | datetime) -> S:
         if isinstance(at, datetime):
             field, last = "millis", to_millis(at)
         else:
@@ -303,7 +300,7 @@ class Aggregates(Generic[_S]):
         return folder.state  # type: ignore[no-any-return]
 
 
-def restarting(read: Callable[[Any], _S], query: object) -> _S:
+def restarting[S](read: Callable[[Any], S], query: object) -> S:
     """Runs a read of a command, which ends the attempt if it is out of date."""
     try:
         return read(query)

@@ -3,8 +3,6 @@
 The native `ViewCoordinator` makes the decisions; this module runs the statements.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any

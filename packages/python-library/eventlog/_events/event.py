@@ -1,12 +1,10 @@
 """Event classes, and events as they are appended and read."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime
 from functools import cached_property
-from typing import Any, Generic, NamedTuple, TypeAlias, TypeVar, overload
+from typing import Any, NamedTuple, overload
 
 from eventlog import _core
 from eventlog._base.arguments import check_name, check_number
@@ -15,9 +13,6 @@ from eventlog._base.time import from_millis
 from eventlog._events.selection import Decorator, Tagged, Tags
 from eventlog._serialization import json_codec
 from eventlog._serialization.comparison import event_difference
-
-_T = TypeVar("_T")
-_T_co = TypeVar("_T_co", covariant=True)
 
 ANY_VERSION = -2
 _UNDECODED: Any = object()
@@ -30,9 +25,9 @@ class _AnyStream(str):
 
 ANY_STREAM: str = _AnyStream()
 
-Upcaster: TypeAlias = Callable[[dict[str, Any]], dict[str, Any]]
-NewEvent: TypeAlias = tuple[str, str, str | bytes, Sequence[str], int, int, dict[str, str], Sequence[str]]
-Query: TypeAlias = list[tuple[str | None, Sequence[str], Sequence[str]]]
+type Upcaster = Callable[[dict[str, Any]], dict[str, Any]]
+type NewEvent = tuple[str, str, str | bytes, Sequence[str], int, int, dict[str, str], Sequence[str]]
+type Query = list[tuple[str | None, Sequence[str], Sequence[str]]]
 
 
 class _Schema(NamedTuple):
@@ -49,7 +44,7 @@ _names_by_base: dict[type, tuple[str, ...]] = {}
 
 
 @overload
-def event(kind: type[_T], /) -> type[_T]: ...
+def event[T](kind: type[T], /) -> type[T]: ...
 @overload
 def event(
     *,
@@ -115,12 +110,12 @@ class Commit(NamedTuple):
     """The command ID was stored before, so nothing was appended, and `position` is the original one."""
 
 
-class CommandResult(Commit, Generic[_T_co]):
+class CommandResult[T](Commit):
     """The `Commit` of an `execute`, with a `result` that is not part of the tuple."""
 
-    _compute: Callable[[], _T_co] | None
+    _compute: Callable[[], T] | None
 
-    def __new__(cls, commit: Commit, compute: Callable[[], _T_co] | None) -> CommandResult[_T_co]:
+    def __new__(cls, commit: Commit, compute: Callable[[], T] | None) -> CommandResult[T]:
         instance = super().__new__(cls, *commit)
         instance._compute = compute
         return instance
@@ -129,7 +124,7 @@ class CommandResult(Commit, Generic[_T_co]):
         return Commit, (self.position, self.is_duplicate)
 
     @cached_property
-    def result(self) -> _T_co:
+    def result(self) -> T:
         """From `Aggregates.execute`, the state after the command, which is loaded from the store for a duplicate.
 
         From `EventStore.execute`, what the handler has returned. That is not stored, so a duplicate raises `Error`.
@@ -160,10 +155,10 @@ class Filter:
         self.tags = to_names(tags, "tags")
 
 
-Selector: TypeAlias = type | str | Filter
+type Selector = type | str | Filter
 
 
-class Recorded(Generic[_T_co]):
+class Recorded[T]:
     """An event that was read."""
 
     __slots__ = ("_data", "_stored")
@@ -176,7 +171,7 @@ class Recorded(Generic[_T_co]):
         return f"<Recorded {self.type} at {self.position}>"
 
     @property
-    def data(self) -> _T_co:
+    def data(self) -> T:
         """The instance of the event's class. Raises `ValueError` if there is no such class, or it does not fit."""
         if self._data is _UNDECODED:
             self._data = decode(self._stored)

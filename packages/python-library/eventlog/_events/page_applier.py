@@ -3,7 +3,7 @@
 from collections.abc import Callable, Sequence
 from contextlib import nullcontext
 from itertools import chain, groupby
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from eventlog import _core
 from eventlog._base.errors import Error, Reject
@@ -11,7 +11,7 @@ from eventlog._base.waiting import monotonic
 from eventlog._database.link import HandlerError, Link
 from eventlog._events.event import Erasure, Recorded, to_erasure
 
-Commit: TypeAlias = list[_core.StoredEvent]  # the matching events of one append
+type Commit = list[_core.StoredEvent]  # the matching events of one append
 
 _TRANSACTION_SECONDS = 0.5  # a slower page is split, so that it delays neither other writers nor `close`
 

@@ -1,7 +1,7 @@
 """The annotations through which type checkers infer the events of a query from its classes."""
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any, Never, Protocol, TypeAlias, TypeVar, overload
+from typing import Any, Never, Protocol, TypeVar, overload
 
 
 class _Collection(Protocol):
@@ -9,26 +9,19 @@ class _Collection(Protocol):
     def __contains__(self, value: object, /) -> bool: ...  # that of `str` accepts only `str`
 
 
-Tags: TypeAlias = _Collection | Iterator[str]
+type Tags = _Collection | Iterator[str]
 """Unlike `Iterable[str]`, it excludes a single `str`."""
 
 # Python has no variadic union, so signatures have one parameter for each class. An omitted one adds nothing.
 A = TypeVar("A")
-if TYPE_CHECKING:
-    from typing_extensions import TypeVar as _Optional
-
-    B = _Optional("B", bound=Any, default=Never)
-    C = _Optional("C", bound=Any, default=Never)
-    D = _Optional("D", bound=Any, default=Never)
-    E = _Optional("E", bound=Any, default=Never)
-    F = _Optional("F", bound=Any, default=Never)
-    G = _Optional("G", bound=Any, default=Never)
-    H = _Optional("H", bound=Any, default=Never)
-    Tagged = _Optional("Tagged", bound=Any, default=Any, contravariant=True)  # the parameter of a `tags` function
-else:
-    Tagged = TypeVar("Tagged", contravariant=True)
-    B, C, D, E, F, G, H = map(TypeVar, "BCDEFGH")
-
+B = TypeVar("B", bound=Any, default=Never)
+C = TypeVar("C", bound=Any, default=Never)
+D = TypeVar("D", bound=Any, default=Never)
+E = TypeVar("E", bound=Any, default=Never)
+F = TypeVar("F", bound=Any, default=Never)
+G = TypeVar("G", bound=Any, default=Never)
+H = TypeVar("H", bound=Any, default=Never)
+Tagged = TypeVar("Tagged", bound=Any, default=Any, contravariant=True)  # the parameter of a `tags` function
 _Unknown = TypeVar("_Unknown")
 
 
@@ -36,7 +29,7 @@ class Decorator(Protocol[Tagged]):
     """Accepts the classes whose instances the `tags` function accepts."""
 
     @overload
-    def __call__(self: "Decorator[object]", kind: type[A], /) -> type[A]: ...
+    def __call__(self: Decorator[object], kind: type[A], /) -> type[A]: ...
     # No annotation can say "the same subclass of Tagged". For an unknown result, pyright keeps the decorated class.
     @overload
     def __call__(self, kind: type[Tagged], /) -> type[_Unknown]: ...

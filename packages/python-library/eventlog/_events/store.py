@@ -1,10 +1,8 @@
 """The event store."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import closing
-from typing import Any, Required, TypeAlias, TypedDict, TypeVar, Unpack, overload
+from typing import Any, Required, TypedDict, Unpack, overload
 
 from eventlog._base.arguments import check_choice, check_name, check_number
 from eventlog._base.errors import Error
@@ -37,14 +35,12 @@ from eventlog._events.transaction import Transaction, run_handler
 from eventlog._events.view_updater import Definition as ViewDefinition
 from eventlog._serialization import json_codec
 
-_T = TypeVar("_T")
-
 _NO_LIMIT = 2**63 - 1
 _PAGE_EVENTS = 1000
 _MAX_VERSION = 2**31 - 1
 
-_Apply: TypeAlias = Callable[[Any, Recorded[_T]], object] | None
-_ApplyPage: TypeAlias = Callable[[Any, list[Recorded[_T]]], object] | None
+type _Apply[T] = Callable[[Any, Recorded[T]], object] | None
+type _ApplyPage[T] = Callable[[Any, list[Recorded[T]]], object] | None
 
 
 class _ReadOptions(TypedDict, total=False):
@@ -96,18 +92,18 @@ class EventStore:
         """The position of the last commit, or -1."""
         return self._state.native.head()
 
-    def aggregates(
+    def aggregates[T](
         self,
         category: str,
-        initial: Callable[[], _T],
-        evolve: Callable[[_T, Any], _T] | None = None,
+        initial: Callable[[], T],
+        evolve: Callable[[T, Any], T] | None = None,
         *,
         snapshot_every: int = 0,
         snapshot_format: str = "",
         state_type: Any = None,
         cached_states: int = 1000,
         skip_unknown_types: bool = False,
-    ) -> Aggregates[_T]:
+    ) -> Aggregates[T]:
         """Defines the aggregates whose streams are `<category>-<id>`. Their events get the tag `category:<category>`.
 
         initial: returns a new empty state. evolve: returns the state after an event; without it, `state.apply(event)`
@@ -154,14 +150,14 @@ class EventStore:
         check_number(after, "after", -1)
         return Commit(*self._state.native.append(encoded, to_command_id(command_id), query, after, [], []))
 
-    def execute(
+    def execute[T](
         self,
-        handler: Callable[[Transaction], _T],
+        handler: Callable[[Transaction], T],
         *,
         command_id: str | None = None,
         metadata: Mapping[str, str] | None = None,
         caused_by: Recorded[object] | None = None,
-    ) -> CommandResult[_T]:
+    ) -> CommandResult[T]:
         """Calls `handler(tx)`, and commits what it has appended if nothing that it has read has changed.
 
         Otherwise it starts over, so the handler must have no side effects. It raises `Conflict` after the store's
@@ -171,18 +167,18 @@ class EventStore:
         """
         check_is_plain(handler, "the handler")
         state, shared = self._state, to_metadata(metadata, caused_by)
-        results: list[_T] = []
+        results: list[T] = []
         commit = state.execute(command_id, lambda command: results.append(run_handler(state, handler, shared, command)))
         return CommandResult(commit, None if commit.is_duplicate else results.pop)
 
-    async def aexecute(
+    async def aexecute[T](
         self,
-        handler: Callable[[Transaction], _T],
+        handler: Callable[[Transaction], T],
         *,
         command_id: str | None = None,
         metadata: Mapping[str, str] | None = None,
         caused_by: Recorded[object] | None = None,
-    ) -> CommandResult[_T]:
+    ) -> CommandResult[T]:
         """Like `execute`, on a thread. A cancelled call may still commit, so pass a `command_id`."""
         return await in_thread(self.execute, handler, command_id=command_id, metadata=metadata, caused_by=caused_by)
 

@@ -1,12 +1,10 @@
 """Follows the events of a store in a `for` or `async for` loop."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import AsyncIterator, Callable, Generator, Iterator
 from contextlib import closing, nullcontext, suppress
 from types import TracebackType
-from typing import Any, Generic, NamedTuple, TypeAlias, TypeVar
+from typing import Any, NamedTuple
 
 from eventlog import _core
 from eventlog._base.errors import Closed, Error, closed, logger
@@ -16,8 +14,6 @@ from eventlog._events.checkpoints import Checkpoint, Moved
 from eventlog._events.event import Erasure, Query, Recorded, to_erasure
 from eventlog._events.store_state import StoreState
 from eventlog._topics.closable_reader import ClosableReader
-
-_T_co = TypeVar("_T_co", covariant=True)
 
 _STANDBY_SECONDS = 0.1
 MAX_IDLE_SECONDS = 0.02  # the pause while only events that do not match are appended
@@ -42,10 +38,10 @@ class _Wait(NamedTuple):
 
 
 # A loop hands an event to the application, waits, or runs a blocking call.
-_Steps: TypeAlias = Generator[Recorded[Any] | _Wait | Callable[[], None], None, None]
+type _Steps = Generator[Recorded[Any] | _Wait | Callable[[], None]]
 
 
-class Subscription(ClosableReader[_core.Subscription], Generic[_T_co]):
+class Subscription[T](ClosableReader[_core.Subscription]):
     """Iterates over the stored events, and then over new ones. Returned by `EventStore.subscribe`.
 
     An event is done when the loop requests the next one. After a `break`, an exception or a crash, the next loop starts
@@ -74,7 +70,7 @@ class Subscription(ClosableReader[_core.Subscription], Generic[_T_co]):
         if not in_event_loop():
             self._join()
 
-    def __iter__(self) -> Iterator[Recorded[_T_co]]:
+    def __iter__(self) -> Iterator[Recorded[T]]:
         with closing(self._start_loop()) as steps, suppress(Closed):
             for step in steps:
                 if isinstance(step, Recorded):
@@ -86,7 +82,7 @@ class Subscription(ClosableReader[_core.Subscription], Generic[_T_co]):
                 else:
                     wait([step.fd], step.deadline)
 
-    def __aiter__(self) -> AsyncIterator[Recorded[_T_co]]:
+    def __aiter__(self) -> AsyncIterator[Recorded[T]]:
         self._end_async_loop()
         self._steps = self._start_loop()
         return _AsyncLoop(self._steps)

@@ -1,10 +1,8 @@
 """The reads and writes of a command across streams."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
-from typing import Any, ParamSpec, TypeVar, overload
+from typing import Any, overload
 
 from eventlog import _core
 from eventlog._base.errors import Error
@@ -14,9 +12,6 @@ from eventlog._events.selection import A, B, C, D, E, F, G, H, Tags
 from eventlog._events.store_state import StoreState
 from eventlog._jobs.task import Task, TrackedTask
 from eventlog._jobs.write import Write, take_contents
-
-_P = ParamSpec("_P")
-_T = TypeVar("_T")
 
 
 class Transaction:
@@ -57,7 +52,7 @@ class Transaction:
         stored = restarting(self._command.last, to_query(types, stream, tags))
         return None if stored is None else Recorded(stored)
 
-    def load(self, aggregates: Aggregates[_T], id: object) -> _T:
+    def load[T](self, aggregates: Aggregates[T], id: object) -> T:
         """Returns the state of an aggregate, with the events added so far. The command starts over if it changes."""
         stream = aggregates.stream(id)
         return self._load(aggregates, stream).state_after(self._events.get(stream, ()))  # type: ignore[no-any-return]
@@ -71,7 +66,7 @@ class Transaction:
         self._load(aggregates, aggregates.stream(id))
         self._add(encode_for(aggregates, id, events, self._metadata))
 
-    def put(self, task: Task[_P, Any] | TrackedTask[_P, Any], /, *args: _P.args, **kwargs: _P.kwargs) -> None:
+    def put[**P](self, task: Task[P, Any] | TrackedTask[P, Any], /, *args: P.args, **kwargs: P.kwargs) -> None:
         """Adds a job, which is stored atomically with the events."""
         self.write.put(task, *args, **kwargs)
 
@@ -103,13 +98,13 @@ class Transaction:
         if self._thread != threading.get_native_id():
             raise RuntimeError("a Transaction can only be used by its handler, until that returns")
 
-    def _own(self, aggregates: Aggregates[_T]) -> Aggregates[_T]:
+    def _own[T](self, aggregates: Aggregates[T]) -> Aggregates[T]:
         other = store_of(aggregates)
         if (other.log.identity, other.name) != (self._store.log.identity, self._store.name):
             raise Error(f"these aggregates belong to another event store than {self._store.name}", "WRONG_LOG")
         return aggregates
 
-    def _run(self, handler: Callable[[Transaction], _T]) -> _T:
+    def _run[T](self, handler: Callable[[Transaction], T]) -> T:
         try:
             result = handler(self)
         finally:
@@ -127,7 +122,7 @@ class Transaction:
         return result
 
 
-def run_handler(
-    store: StoreState, handler: Callable[[Transaction], _T], metadata: dict[str, str], command: _core.Command
-) -> _T:
+def run_handler[T](
+    store: StoreState, handler: Callable[[Transaction], T], metadata: dict[str, str], command: _core.Command
+) -> T:
     return Transaction(store, command, metadata)._run(handler)  # noqa: SLF001

@@ -1,7 +1,5 @@
 """Follows the store for a projection, for as long as it holds the projection's name."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from itertools import groupby

@@ -5,10 +5,10 @@ therefore needs escaping.
 """
 
 from datetime import date, datetime, timedelta
-from typing import Any, TypeAlias
+from typing import Any
 
-Path: TypeAlias = list[str | int]
-Kinds: TypeAlias = list[tuple[Any, ...]]  # a path, a kind and its details; a container follows its items
+type Path = list[str | int]
+type Kinds = list[tuple[Any, ...]]  # a path, a kind and its details; a container follows its items
 
 _MICROSECOND = timedelta(microseconds=1)
 

@@ -6,14 +6,12 @@ of the kind "annotated" depends on the task's annotation.
 
 import json
 from collections.abc import Mapping
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from eventlog._core import is_plain_json
 from eventlog._jobs import annotated, builtin_values
 from eventlog._jobs.builtin_values import Encoder, Kinds, Path
 from eventlog._jobs.signature import RESULT, Place, Signature
-
-_T = TypeVar("_T")
 
 NO_ARGUMENTS = "[[], {}]"
 
@@ -78,9 +76,9 @@ def decode_result(value: bytes | str, kinds: bytes | str | None, signature: Sign
     return box[0]
 
 
-def without_subclasses(value: _T) -> _T:
+def without_subclasses[T](value: T) -> T:
     """Returns an equal value in which, for example, a `StrEnum` is a `str`."""
-    return value if is_plain_json(value) else cast(_T, decode_result(*encode_result(value, None), None))
+    return value if is_plain_json(value) else cast(T, decode_result(*encode_result(value, None), None))
 
 
 def _load_call(value: bytes) -> Any:

@@ -1,7 +1,5 @@
 """A job that a worker holds, and its acknowledgement."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from contextvars import ContextVar

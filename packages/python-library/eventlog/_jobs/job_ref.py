@@ -1,12 +1,10 @@
 """The state, result, cancellation and retry of one job."""
 
-from __future__ import annotations
-
 import math
 import time
 from datetime import datetime
 from functools import partial
-from typing import Any, Generic, Literal, NamedTuple, TypeAlias, TypeVar, cast
+from typing import Any, Literal, NamedTuple, cast
 
 from eventlog import _core
 from eventlog._base.errors import Error, NoResult
@@ -21,9 +19,7 @@ from eventlog._jobs.signature import Signature
 from eventlog._topics.consumer import Consumer
 from eventlog._topics.topic import record_at
 
-_R = TypeVar("_R", covariant=True)
-
-JobState: TypeAlias = Literal["delayed", "waiting", "running", "done", "dead", "cancelled", "finished"]
+type JobState = Literal["delayed", "waiting", "running", "done", "dead", "cancelled", "finished"]
 """A job is "finished" if it is never delivered again and has no stored outcome, as after a plain `put`."""
 
 UNFINISHED = ("delayed", "waiting", "running")
@@ -41,7 +37,7 @@ class JobCounts(NamedTuple):
     running: int
 
 
-class JobRef(Generic[_R]):
+class JobRef[R]:
     """A reference to a stored job, from `Task.options` or `Queue.job`. To pass it on, pass its `id`.
 
     Each property reads the current state, and may block. Once retention has deleted the information, it raises `Error`
@@ -142,7 +138,7 @@ class JobRef(Generic[_R]):
             return None  # only its dead letter is stored
         return self._outcome(job).timestamp if job.state in ("done", "dead", "cancelled") else None
 
-    def result(self, timeout: Duration | None = None) -> _R:
+    def result(self, timeout: Duration | None = None) -> R:
         """Waits until the job is finished, and returns the task's return value.
 
         Raises `TimeoutError` after `timeout`, and `NoResult` if the job is dead or cancelled, or has stored no result.
@@ -160,9 +156,9 @@ class JobRef(Generic[_R]):
         outcome = self._outcome(job)
         if (cause := outcome.headers.get(UNSTORED_HEADER)) is not None:
             raise NoResult(f"job {self._id} is done, but its result was not stored: {cause.decode(errors='replace')}")
-        return cast(_R, decode_result(outcome.value, outcome.headers.get(TYPES_HEADER), self._signature(outcome)))
+        return cast(R, decode_result(outcome.value, outcome.headers.get(TYPES_HEADER), self._signature(outcome)))
 
-    async def wait(self, timeout: Duration | None = None) -> _R:
+    async def wait(self, timeout: Duration | None = None) -> R:
         """`result` for asyncio. It polls the job's state, so it occupies no thread while it waits."""
         import asyncio
 

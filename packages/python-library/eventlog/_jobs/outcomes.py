@@ -4,8 +4,6 @@ The library writes the outcomes of dead and cancelled jobs, and this package wri
 The topic does not exist until the application needs an outcome.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The tasks and retry settings of a queue, shared by a process's `Queue` objects with one log, topic and group."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Hashable
 from types import FunctionType

@@ -4,8 +4,6 @@ Each job lists its unfinished predecessors in a header, and is appended on the c
 record. The newest record therefore leads to all unfinished jobs, however long the key's history is.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from eventlog._base.errors import Error

@@ -1,7 +1,5 @@
 """Schedules of tasks: intervals and cron expressions. All times are milliseconds since 1970."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from datetime import UTC, timedelta, timezone, tzinfo
 

@@ -1,11 +1,10 @@
 """The parameters of a task, and the annotations from which its arguments and its result are restored."""
 
-import sys
 from collections.abc import Callable, Mapping
 from types import SimpleNamespace
-from typing import Any, TypeAlias, get_type_hints
+from typing import Any, get_type_hints
 
-Place: TypeAlias = int | str  # the index or the keyword of an argument, or RESULT
+type Place = int | str  # the index or the keyword of an argument, or RESULT
 
 RESULT = -1
 
@@ -13,13 +12,9 @@ RESULT = -1
 class Signature:
     def __init__(self, function: Callable[..., object]) -> None:
         import inspect  # slow to import, and only tasks need it
+        from annotationlib import Format
 
-        if sys.version_info >= (3, 14):
-            from annotationlib import Format
-
-            self._signature = inspect.signature(function, annotation_format=Format.FORWARDREF)
-        else:
-            self._signature = inspect.signature(function)
+        self._signature = inspect.signature(function, annotation_format=Format.FORWARDREF)
         self._globals = getattr(inspect.unwrap(function), "__globals__", {})
         self._valid_shape: tuple[object, ...] | None = None  # of the last call that fitted
         self._hints: dict[str, Any] = {}

@@ -1,11 +1,9 @@
 """Function calls as jobs: the task name is a header, and the arguments are JSON."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Awaitable, Callable, Mapping
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Generic, Literal, ParamSpec, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Literal, overload
 
 from eventlog._base.arguments import Bytes, check_choice
 from eventlog._base.time import Duration, to_delay, to_due_time
@@ -22,15 +20,10 @@ if TYPE_CHECKING:
     from collections.abc import Coroutine
 
 
-_P = ParamSpec("_P")
-_R = TypeVar("_R", covariant=True)
-_T = TypeVar("_T")
-
-
-class Task(Generic[_P, _R]):
+class Task[**P, R]:
     """A function that can be called directly, or queued for a worker. Returned by `Queue.task`."""
 
-    def __init__(self, queue: QueueState, function: Callable[_P, _R], definition: Definition) -> None:
+    def __init__(self, queue: QueueState, function: Callable[P, R], definition: Definition) -> None:
         assert definition.signature is not None
         functools.update_wrapper(self, function, updated=())
         self._queue = queue
@@ -40,10 +33,10 @@ class Task(Generic[_P, _R]):
         self._when: float | datetime = 0
         self._headers = definition.headers() | IMMEDIATE
 
-    def __call__(self, *args: _P.args, **kwargs: _P.kwargs) -> _R:
+    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:
         return self._function(*args, **kwargs)
 
-    def put(self, /, *args: _P.args, **kwargs: _P.kwargs) -> int:
+    def put(self, /, *args: P.args, **kwargs: P.kwargs) -> int:
         """Stores the call as a job, and returns its offset. Raises `TypeError` if the arguments do not fit.
 
         Arguments can be JSON values, tuples, `UUID`, `datetime`, `date`, `timedelta`, `Decimal` and `bytes`. With an
@@ -53,29 +46,29 @@ class Task(Generic[_P, _R]):
         value, queue = self._encode(args, kwargs), self._queue
         return queue.topic.append(value, headers=self._headers, timestamp=queue.due(self._when))
 
-    def send(self, /, *args: _P.args, **kwargs: _P.kwargs) -> Awaitable[int]:
+    def send(self, /, *args: P.args, **kwargs: P.kwargs) -> Awaitable[int]:
         """`put` for asyncio."""
         value, queue = self._encode(args, kwargs), self._queue
         return queue.topic.send(value, headers=self._headers, timestamp=queue.due(self._when))
 
-    def after(self, delay: Duration | datetime) -> Task[_P, _R]:
+    def after(self, delay: Duration | datetime) -> Task[P, R]:
         """Returns a copy of the task whose `put` delays the job: `remind.after(timedelta(days=1)).put("ann")`."""
-        delayed: Task[_P, _R] = object.__new__(Task)
+        delayed: Task[P, R] = object.__new__(Task)
         delayed.__dict__.update(self.__dict__)
         when = to_due_time(delay) if isinstance(delay, datetime) else to_delay(delay)
         delayed.__dict__.update(_when=when, _headers=self._definition.headers() | ({} if when else IMMEDIATE))
         return delayed
 
     @overload
-    def options(
-        self: Task[_P, Coroutine[Any, Any, _T]],
+    def options[T](
+        self: Task[P, Coroutine[Any, Any, T]],
         *,
         at: datetime | None = None,
         delay: Duration | None = None,
         unique: str | None = None,
         unique_until: Literal["end", "start"] = "start",
         headers: Mapping[str, Bytes] | None = None,
-    ) -> TrackedTask[_P, _T]: ...
+    ) -> TrackedTask[P, T]: ...
     @overload
     def options(
         self,
@@ -85,7 +78,7 @@ class Task(Generic[_P, _R]):
         unique: str | None = None,
         unique_until: Literal["end", "start"] = "start",
         headers: Mapping[str, Bytes] | None = None,
-    ) -> TrackedTask[_P, _R]: ...
+    ) -> TrackedTask[P, R]: ...
     def options(
         self,
         *,
@@ -94,7 +87,7 @@ class Task(Generic[_P, _R]):
         unique: str | None = None,
         unique_until: Literal["end", "start"] = "start",
         headers: Mapping[str, Bytes] | None = None,
-    ) -> TrackedTask[_P, Any]:
+    ) -> TrackedTask[P, Any]:
         """Returns a variant of the task whose `put` returns a `JobRef`, and whose jobs store their results.
 
         at, delay: when the job becomes due. unique: jobs of this task with the same string run one at a time. While one
@@ -127,17 +120,17 @@ class Task(Generic[_P, _R]):
             raise TypeError(f"the task {self._definition.name} cannot be stored: {error}") from error.__cause__
 
 
-class TrackedTask(Generic[_P, _R]):
+class TrackedTask[**P, R]:
     """A task with options, returned by `Task.options`."""
 
     def __init__(self, to_call: Callable[[tuple[object, ...], Mapping[str, object]], Call]) -> None:
         self._to_call = to_call
 
-    def put(self, /, *args: _P.args, **kwargs: _P.kwargs) -> JobRef[_R]:
+    def put(self, /, *args: P.args, **kwargs: P.kwargs) -> JobRef[R]:
         """Stores the call as a job, as `Task.put` does, and returns a reference to it."""
         return TrackedJob(self._to_call(args, kwargs)).put()
 
-    def send(self, /, *args: _P.args, **kwargs: _P.kwargs) -> Awaitable[JobRef[_R]]:
+    def send(self, /, *args: P.args, **kwargs: P.kwargs) -> Awaitable[JobRef[R]]:
         """`put` for asyncio. Jobs that are sent concurrently are stored in no fixed order."""
         import asyncio
 

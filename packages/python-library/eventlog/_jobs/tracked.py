@@ -1,7 +1,5 @@
 """Enqueues a job that has a `JobRef`, optionally unless another with its key will do the work."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import count
 from typing import Any

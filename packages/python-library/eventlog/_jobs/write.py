@@ -1,10 +1,8 @@
 """Atomic writes."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from types import TracebackType
-from typing import Any, ParamSpec, Self
+from typing import Any, Self
 
 from eventlog import _core
 from eventlog._base.arguments import Bytes, Headers, Value
@@ -19,8 +17,6 @@ from eventlog._jobs.task import Task, TrackedTask, call_of
 from eventlog._jobs.tracked import TrackedJob
 from eventlog._topics.log_state import LogState
 from eventlog._topics.topic import Topic, log_of, native_of
-
-_P = ParamSpec("_P")
 
 
 class Write:
@@ -58,7 +54,7 @@ class Write:
         self._appends.append((self._own(topic), draft))
         return self
 
-    def put(self, task: Task[_P, Any] | TrackedTask[_P, Any], /, *args: _P.args, **kwargs: _P.kwargs) -> Self:
+    def put[**P](self, task: Task[P, Any] | TrackedTask[P, Any], /, *args: P.args, **kwargs: P.kwargs) -> Self:
         """Adds a job, as for `Task.put`. A unique job that another one covers makes the write raise `Conflict`."""
         self._check_open()
         call = call_of(task, args, kwargs)

@@ -13,11 +13,11 @@ from datetime import date, datetime, time, timedelta
 from enum import Enum
 from functools import cache
 from importlib import import_module
-from typing import Annotated, Any, Literal, TypeAlias, Union, get_args, get_origin, get_type_hints
+from typing import Annotated, Any, Literal, Union, get_args, get_origin, get_type_hints
 
 from eventlog._serialization.defaults import UnstableDefault, may_be_unstable, stable_default
 
-Converter: TypeAlias = Callable[[Any], Any]
+type Converter = Callable[[Any], Any]
 
 _PLAIN = (Any, object, str, int, float, bool, type(None), list, dict)
 _COLLECTIONS: dict[object, type] = {
@@ -100,14 +100,14 @@ def _agree(value: Any, written: Any, stored: Any) -> bool:
         return True
     if isinstance(written, list) and isinstance(stored, list) and len(written) == len(stored):
         if isinstance(value, list | tuple) and len(value) == len(written):
-            return all(map(_agree, value, written, stored))
+            return all(map(_agree, value, written, stored, strict=False))
         in_order = all(_agree(None, *pair) for pair in zip(written, stored, strict=True))
         return in_order or sorted(map(repr, written)) == sorted(map(repr, stored))
     if not isinstance(written, dict) or not isinstance(stored, dict):
         return False
     if isinstance(value, abc.Mapping) and len(value) == len(written):
         parts = value.values(), written.values(), map(stored.get, written)
-        return written.keys() == stored.keys() and all(map(_agree, *parts))
+        return written.keys() == stored.keys() and all(map(_agree, *parts, strict=False))
     names = written.keys() & stored.keys()
     return all(_agree(getattr(value, name, None), written[name], stored[name]) for name in names)
 
@@ -257,10 +257,11 @@ def _construct_rejected(kind: Any, arguments: dict[str, Any]) -> Any:
     """Returns an instance whose constructor raises. Raises `TypeError` if an argument is missing."""
     import dataclasses
     import inspect
+    from annotationlib import Format
 
     pydantic_fields = getattr(kind, "__pydantic_fields__", {})  # whose constructor has aliases
     if not pydantic_fields:
-        inspect.signature(kind).bind(**arguments)
+        inspect.signature(kind, annotation_format=Format.FORWARDREF).bind(**arguments)
     instance = object.__new__(kind)
     with suppress(Exception):  # it may set other attributes first
         instance.__init__(**arguments)

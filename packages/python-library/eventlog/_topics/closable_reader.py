@@ -5,7 +5,6 @@ from abc import abstractmethod
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from functools import partial
-from typing import Generic, TypeVar
 
 from eventlog import _core
 from eventlog._base.errors import closed
@@ -13,16 +12,14 @@ from eventlog._base.reader import Reader
 from eventlog._base.waiting import CLOSE_TIMEOUT, WaitLimit
 from eventlog._topics.session import Session
 
-_N = TypeVar("_N", _core.Consumer, _core.Subscription)
 
-
-class ClosableReader(Reader, Generic[_N]):
+class ClosableReader[N: (_core.Consumer, _core.Subscription)](Reader):
     """Guards a native object that is not thread-safe against a `close` by another thread or a signal handler."""
 
     def __init__(self, session: Session, kind: str) -> None:
         self._session = session
         self._kind = kind
-        self._native: _N | None = None
+        self._native: N | None = None
         self._lock = threading.RLock()  # guards `_native`; reentrant because a signal handler may close
         self._is_in_call = False
         self._is_closed = False
@@ -46,7 +43,7 @@ class ClosableReader(Reader, Generic[_N]):
             self._lock.release()
 
     @abstractmethod
-    def _commit_done(self, native: _N) -> None: ...
+    def _commit_done(self, native: N) -> None: ...
 
     @contextmanager
     def _using_native(self) -> Iterator[None]:

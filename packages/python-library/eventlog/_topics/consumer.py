@@ -1,7 +1,5 @@
 """The consumer: iterates over records and tracks which of them are done."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import contextmanager, suppress

@@ -1,24 +1,24 @@
 """The argument of `extend`."""
 
 from collections.abc import Iterable, Mapping
-from typing import Any, TypeAlias
+from typing import Any
 
 from eventlog._base.arguments import Bytes, Headers, Value, with_defaults
 from eventlog._base.tracing import traced
 
-Item: TypeAlias = Bytes | tuple[Bytes | None, Value] | tuple[Bytes | None, Value, Headers | None]
+type Item = Bytes | tuple[Bytes | None, Value] | tuple[Bytes | None, Value, Headers | None]
 """A value, (key, value), or (key, value, headers)."""
 
 
 def with_headers(items: Iterable[Item], headers: Headers | None) -> Iterable[Item]:
     """Adds the headers, and those of the current trace, to each item that lacks them."""
-    if isinstance(items, Bytes):
+    if isinstance(items, str | bytes | bytearray | memoryview):
         raise TypeError("extend takes a list of values; append takes one")
     if isinstance(items, Mapping):
         raise TypeError("extend takes pairs of key and value: pass the mapping's items()")
     if (common := traced(headers)) is None:
         return items
-    if isinstance(common, Bytes):
+    if isinstance(common, str | bytes | bytearray | memoryview):
         raise TypeError(f"headers must be a mapping or pairs of name and value, not {type(common).__name__}")
     pairs = list(common.items() if isinstance(common, Mapping) else common)
     defaults = dict(pairs)

@@ -1,7 +1,5 @@
 """The retention of a queue's topic."""
 
-from __future__ import annotations
-
 import math
 from typing import NamedTuple
 

@@ -1,12 +1,10 @@
 """Appends for asyncio. They run on a thread, so that the log never blocks an event loop."""
 
-from __future__ import annotations
-
 import threading
 from collections import defaultdict
 from collections.abc import Iterable
 from queue import SimpleQueue
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from eventlog import _core
 from eventlog._base.errors import closed, logger
@@ -14,7 +12,7 @@ from eventlog._base.errors import closed, logger
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop, Future
 
-_Outcome: TypeAlias = "tuple[Future[int], int | Exception]"
+type _Outcome = "tuple[Future[int], int | Exception]"
 
 _MAX_BATCH = 2000  # records; their results arrive together
 _MAX_STALL = 30.0  # seconds that `flush` waits for the next acknowledgement

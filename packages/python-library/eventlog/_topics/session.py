@@ -1,7 +1,5 @@
 """The lifecycle of an open log: its events, its threads, and the objects that close with it."""
 
-from __future__ import annotations
-
 import atexit
 import os
 import threading

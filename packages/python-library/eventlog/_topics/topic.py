@@ -1,7 +1,5 @@
 """Appends, and lookups by key."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Iterable, Mapping
 from datetime import datetime
 from functools import partial

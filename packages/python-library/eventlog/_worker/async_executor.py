@@ -1,7 +1,5 @@
 """Runs async jobs concurrently on an event loop, and acknowledges them on threads, because that blocks."""
 
-from __future__ import annotations
-
 import asyncio
 import queue
 import threading

@@ -1,7 +1,5 @@
 """One try of a job: calls its function, and then accepts, retries or dead-letters it."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Awaitable, Callable
@@ -9,7 +7,7 @@ from contextlib import AbstractAsyncContextManager, AbstractContextManager, null
 from contextvars import ContextVar, copy_context
 from functools import partial
 from types import AsyncGeneratorType, GeneratorType
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from eventlog._base import tracing
 from eventlog._base.errors import Error, Reject, logger
@@ -25,14 +23,13 @@ from eventlog._worker.time_limit import TimeLimit
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
 
-_F = TypeVar("_F", bound=Callable[..., object])
 
 _FULL_DISK_SECONDS = 60
 
-Hook: TypeAlias = Callable[[Job], AbstractContextManager[Any] | AbstractAsyncContextManager[Any]]
+type Hook = Callable[[Job], AbstractContextManager[Any] | AbstractAsyncContextManager[Any]]
 """Returns a context manager that encloses one try of the job. An asynchronous one works only for `async def` tasks."""
 
-ChildHook: TypeAlias = Callable[[], AbstractContextManager[Any]]
+type ChildHook = Callable[[], AbstractContextManager[Any]]
 """Returns a context manager that encloses all jobs of one child process."""
 
 
@@ -221,7 +218,7 @@ class Attempt:
 _running_attempt: ContextVar[Attempt] = ContextVar("eventlog.attempt")
 
 
-def applies_time_limit(function: _F) -> _F:
+def applies_time_limit[F: Callable[..., object]](function: F) -> F:
     """Marks a function that wraps a task, and that applies `restarted_time_limit()` to the task alone."""
     function.__dict__["applies_time_limit"] = True
     return function

@@ -1,7 +1,5 @@
 """A child process that runs jobs for one thread of a worker, which holds them."""
 
-from __future__ import annotations
-
 import logging
 import math
 import os

@@ -50,7 +50,7 @@ def _detach_log_handlers(at_exit: ExitStack) -> None:
             handler.buffer.clear()
         elif isinstance(handler, handlers.QueueHandler) and isinstance(handler.queue, queue.Queue | queue.SimpleQueue):
             replaced.setdefault(id(handler.queue), []).append(handler)
-    # Before Python 3.12, nothing refers from a handler to its listener.
+    # A handler refers to its listener only if `dictConfig` has created both.
     for old in [
         each for each in (gc.get_objects() if replaced else ()) if issubclass(type(each), handlers.QueueListener)
     ]:

@@ -5,8 +5,6 @@ The child sends any number of `Acknowledgement`s, each answered by an exception 
 `RemoteFailure`.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import threading

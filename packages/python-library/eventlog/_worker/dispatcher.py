@@ -4,8 +4,6 @@ A thread takes a job only when it can start it, so no job waits in a busy proces
 idle threads only one, the leader, waits for the queues, so a new job wakes one thread.
 """
 
-from __future__ import annotations
-
 import math
 import threading
 import time

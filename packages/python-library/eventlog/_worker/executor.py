@@ -1,7 +1,5 @@
 """Executors run the jobs that the threads of a run take. This one runs them on those threads."""
 
-from __future__ import annotations
-
 import math
 import time
 from abc import ABC, abstractmethod

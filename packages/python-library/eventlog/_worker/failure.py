@@ -1,8 +1,5 @@
 """How a try ends."""
 
-from __future__ import annotations
-
-from typing import TypeAlias
 
 from eventlog._base.errors import Reject, TimeLimitExceeded
 from eventlog._jobs.outcomes import Result
@@ -39,7 +36,7 @@ class Failure:
         self.error = None
 
 
-Ending: TypeAlias = Failure | Result | None
+type Ending = Failure | Result | None
 """None: the job is done, and stores no result."""
 
 

@@ -1,7 +1,5 @@
 """Runs the jobs of each thread of a run in a child process."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Moves an exception from a child process to its worker, with the type, chain and frames that error trackers read."""
 
-from __future__ import annotations
-
 import pickle
 import traceback
 from collections.abc import Iterator

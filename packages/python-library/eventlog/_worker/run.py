@@ -1,7 +1,5 @@
 """A run of a worker: its threads, its schedules and its end."""
 
-from __future__ import annotations
-
 import logging
 import math
 import os

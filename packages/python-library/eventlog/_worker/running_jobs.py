@@ -1,7 +1,5 @@
 """The jobs that a run has started and not yet acknowledged."""
 
-from __future__ import annotations
-
 import threading
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """Ends all runs of the process on SIGTERM or Ctrl-C, and keeps the signal handler out of forked children."""
 
-from __future__ import annotations
-
 import math
 import os
 import signal

@@ -1,7 +1,5 @@
 """Enqueues the scheduled tasks of a run's queues when they are due."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """A worker in the background of an asyncio application."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import AsyncIterator, Callable

@@ -30,7 +30,7 @@ class CallOptions(NamedTuple):
     def to_headers(self) -> dict[str, str]:
         return {_HEADER: json.dumps(self, default=datetime.isoformat)}
 
-    def apply_to(self, task: "Task[..., Any]") -> "Task[..., Any]":
+    def apply_to(self, task: Task[..., Any]) -> Task[..., Any]:
         if (self.queue_name, self.priority, self.run_after) != (task.queue_name, task.priority, task.run_after):
             with suppress(InvalidTask):  # the settings have changed since
                 return task.using(queue_name=self.queue_name, priority=self.priority, run_after=self.run_after)

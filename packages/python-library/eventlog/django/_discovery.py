@@ -11,7 +11,7 @@ from eventlog.django._framework import Task
 from eventlog.django._options import Options
 
 
-def import_task(path: str, *, may_be_alias: bool = False) -> "Task[..., Any]":
+def import_task(path: str, *, may_be_alias: bool = False) -> Task[..., Any]:
     try:
         task = import_string(path)
     except ImportError as error:
@@ -23,7 +23,7 @@ def import_task(path: str, *, may_be_alias: bool = False) -> "Task[..., Any]":
     return task
 
 
-def discover_tasks(options: Options) -> "list[Task[..., Any]]":
+def discover_tasks(options: Options) -> list[Task[..., Any]]:
     """Imports the modules with tasks, and returns the tasks of all loaded modules.
 
     That includes the tasks of other backends, because `Task.using` can change the backend of a call.

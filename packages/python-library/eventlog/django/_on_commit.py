@@ -35,7 +35,7 @@ class _WaitingJob:
 
 
 class _Callback:
-    def __init__(self, owner: "OnCommit", waiting: _WaitingJob, alias: str) -> None:
+    def __init__(self, owner: OnCommit, waiting: _WaitingJob, alias: str) -> None:
         self.__qualname__ = "eventlog.django.enqueue"  # Django logs this after an error
         self.owner = owner
         self.waiting = waiting

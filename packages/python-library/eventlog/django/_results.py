@@ -23,7 +23,7 @@ _STATUSES = {
 
 
 def new_result(
-    task: "Task[..., Any]",
+    task: Task[..., Any],
     args: Sequence[Any],
     kwargs: Mapping[str, Any],
     *,
@@ -31,7 +31,7 @@ def new_result(
     status: TaskResultStatus,
     enqueued_at: datetime | None,
     attempts: Sequence[Attempt] = (),
-) -> "TaskResult[Any]":
+) -> TaskResult[Any]:
     """Converts the arguments to JSON values, and raises `TypeError` if that is impossible."""
     return TaskResult(
         task=task,
@@ -49,13 +49,13 @@ def new_result(
     )
 
 
-def update(result: "TaskResult[Any]", **fields: object) -> None:
+def update(result: TaskResult[Any], **fields: object) -> None:
     """A `TaskResult` is frozen, and Django's own backends change it in this way."""
     for name, value in fields.items():
         object.__setattr__(result, name, value)
 
 
-def read_result(task: "Task[..., Any]", job: "eventlog.JobRef[Any]", stored: Attempts) -> "TaskResult[Any]":
+def read_result(task: Task[..., Any], job: eventlog.JobRef[Any], stored: Attempts) -> TaskResult[Any]:
     state = job.state  # before the attempts, so that those of a finished job are complete
     if state not in _STATUSES:
         raise TaskResultDoesNotExist(f"job {job.id} has no result: it was scheduled, or its result has expired")

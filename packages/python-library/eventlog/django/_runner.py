@@ -50,7 +50,7 @@ class _UnstorableResult(eventlog.Reject):
 class Runner:
     """Runs one task on one queue. The time limit covers only the task, not its signals or its bookkeeping."""
 
-    def __init__(self, task: "Task[..., Any]", queue: eventlog.Queue, attempts: Attempts, worker: Worker) -> None:
+    def __init__(self, task: Task[..., Any], queue: eventlog.Queue, attempts: Attempts, worker: Worker) -> None:
         self.task = task
         self._queue = queue
         self._attempts = attempts
@@ -95,7 +95,7 @@ class Runner:
             finally:
                 await sync_to_async(self._worker.end_job)(True)
 
-    def _start(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> "TaskResult[Any]":
+    def _start(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> TaskResult[Any]:
         self._worker.connections.before_job()
         job = eventlog.current_job()
         id, options = job.id, CallOptions.from_headers(job.headers)
@@ -113,11 +113,11 @@ class Runner:
         task_started.send_robust(type(self.task.get_backend()), task_result=result)
         return result
 
-    def _call(self, result: "TaskResult[Any]") -> Any:
+    def _call(self, result: TaskResult[Any]) -> Any:
         context = [TaskContext(task_result=result)] if self.task.takes_context else []
         return self.task.func(*context, *result.args, **result.kwargs)
 
-    def _fail(self, result: "TaskResult[Any]", error: BaseException) -> None:
+    def _fail(self, result: TaskResult[Any], error: BaseException) -> None:
         is_last = is_last_failure(error)
         if isinstance(error, CancelledError | eventlog.TimeLimitExceeded):
             cause, error = error, TaskAborted("the attempt has exceeded its time limit, or was cancelled")
@@ -129,13 +129,13 @@ class Runner:
         if is_last:
             self._finish(result, TaskResultStatus.FAILED, None)
 
-    def _finish(self, result: "TaskResult[Any]", status: TaskResultStatus, value: object) -> None:
+    def _finish(self, result: TaskResult[Any], status: TaskResultStatus, value: object) -> None:
         if self._worker.has_retention and status == TaskResultStatus.SUCCESSFUL and self._is_late(result):
             self._attempts.add_call(eventlog.current_job(), stored_id_of(self._queue.job(result.id)))
         update(result, status=status, finished_at=timezone.now(), _return_value=value)
         task_finished.send_robust(type(self.task.get_backend()), task_result=result)
 
-    def _is_late(self, result: "TaskResult[Any]") -> bool:
+    def _is_late(self, result: TaskResult[Any]) -> bool:
         enqueued_at = result.enqueued_at
         return enqueued_at is None or (for_project(self._worker.now()) or enqueued_at) - enqueued_at > _PROMPT
 

@@ -1,6 +1,5 @@
 """The open log of a backend. Django creates a backend object for each thread, and they all share one `Store`."""
 
-import inspect
 import logging
 import math
 import os
@@ -18,6 +17,7 @@ import eventlog
 from eventlog._api.queue import state_of
 from eventlog._base.time import from_millis
 from eventlog._jobs.call import DeferredJob
+from eventlog._jobs.signature import Signature
 from eventlog._jobs.task import call_of
 from eventlog.django._attempts import Attempts
 from eventlog.django._connections import Connections
@@ -30,7 +30,7 @@ from eventlog.django._runner import Runner, Worker
 
 _RELAY_SECONDS = 60.0
 
-_stores: "dict[tuple[str, int | None], Store]" = {}  # by alias and, for a log in memory, by process
+_stores: dict[tuple[str, int | None], Store] = {}  # by alias and, for a log in memory, by process
 _locks: dict[int, threading.RLock] = {}  # by process, because another thread may hold the lock during a fork
 
 
@@ -65,7 +65,7 @@ class Store:
         self._log_state.pending_jobs.append(self._on_commit.find)
 
     @staticmethod
-    def of(alias: str, options: Options, *, anew: bool = False, now: datetime | None = None) -> "Store":
+    def of(alias: str, options: Options, *, anew: bool = False, now: datetime | None = None) -> Store:
         """Opens the log on first use, and again if `anew` is set or a test has overridden the settings."""
         in_memory = options.uses_memory()
         key = (alias, os.getpid() if in_memory else None)
@@ -107,7 +107,7 @@ class Store:
 
     def enqueue(
         self,
-        task: "eventlog.TrackedTask[..., Any]",
+        task: eventlog.TrackedTask[..., Any],
         args: Sequence[Any],
         kwargs: Mapping[str, Any],
         on_enqueued: Callable[[str], None],
@@ -130,7 +130,7 @@ class Store:
     ) -> eventlog.Queue:
         return self.log.queue(f"django.{name}", timeout=timeout, keep=keep, **self.options.for_queue())
 
-    def declare(self, task: "Task[..., Any]", queue_name: str, alias: str | None = None) -> "eventlog.Task[..., Any]":
+    def declare(self, task: Task[..., Any], queue_name: str, alias: str | None = None) -> eventlog.Task[..., Any]:
         """Registers the task with the queue, under its own path or under `alias`, unless it already is registered."""
         path, queue = alias or task.module_path, self.queues[queue_name]
         with _lock():
@@ -148,7 +148,7 @@ class Store:
         for name, queue in self.queues.items():
             state_of(queue).resolve_with(partial(self._import_and_declare, name))
 
-    def read_result(self, id: str) -> "TaskResult[Any]":
+    def read_result(self, id: str) -> TaskResult[Any]:
         self.prepare_to_read()
         for name, queue in self.queues.items():
             attempts = self._attempts[name]
@@ -171,7 +171,7 @@ class Store:
             )
         on_enqueued(job.key)
 
-    def _home_of(self, task: "Task[..., Any]") -> str:
+    def _home_of(self, task: Task[..., Any]) -> str:
         return self.options.queue_for(task.queue_name, task.priority)
 
     def _import_and_declare(self, queue_name: str, path: str) -> None:
@@ -197,7 +197,7 @@ class Store:
         finally:
             self.connections.after_job(thread_ends=thread_ends)
 
-    def _find_task(self, job: "eventlog.JobRef[Any]", queue_name: str) -> "Task[..., Any]":
+    def _find_task(self, job: eventlog.JobRef[Any], queue_name: str) -> Task[..., Any]:
         path = job.task or ""
         if (declared := self._tasks.get((queue_name, path))) is not None:
             return declared[0].task
@@ -206,7 +206,7 @@ class Store:
         except ImproperlyConfigured as error:
             raise TaskResultDoesNotExist(f"the task of job {job.id} is unknown: {error}") from error
 
-    def _bind(self, task: "Task[..., Any]", queue_name: str) -> "Task[..., Any]":
+    def _bind(self, task: Task[..., Any], queue_name: str) -> Task[..., Any]:
         """Returns the task without the options of one call."""
         return Task(
             func=task.func, backend=self._alias, queue_name=queue_name, takes_context=task.takes_context, priority=0,
@@ -214,8 +214,8 @@ class Store:
         )  # fmt: skip
 
 
-def _check_needs_no_arguments(task: "Task[..., Any]") -> None:
+def _check_needs_no_arguments(task: Task[..., Any]) -> None:
     try:
-        inspect.signature(task.func).bind(*[None] if task.takes_context else [])
+        Signature(task.func).check((None,) if task.takes_context else (), {})
     except TypeError as error:
         raise ImproperlyConfigured(f"a scheduled task receives no arguments, but {task.name} is {error}") from None

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from contextlib import nullcontext
 from datetime import datetime
-from typing import Any, TypeVar
+from typing import Any
 
 from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
@@ -18,8 +18,6 @@ from eventlog.django._framework import BaseTaskBackend, Task, TaskResult, TaskRe
 from eventlog.django._options import Options
 from eventlog.django._results import for_project, new_result, update
 from eventlog.django._store import Store
-
-_T = TypeVar("_T")
 
 
 class EventlogBackend(BaseTaskBackend):
@@ -55,7 +53,7 @@ class EventlogBackend(BaseTaskBackend):
             raise ImproperlyConfigured("an outbox needs the option 'database', and a log that is not in memory")
         return outbox
 
-    def enqueue(self, task: "Task[..., _T]", args: Sequence[Any], kwargs: Mapping[str, Any]) -> "TaskResult[_T]":
+    def enqueue[T](self, task: Task[..., T], args: Sequence[Any], kwargs: Mapping[str, Any]) -> TaskResult[T]:
         """Stores the job when the caller's open transactions commit, or immediately if there are none."""
         self.validate_task(task)
         result = new_result(task, args, kwargs, id="", status=TaskResultStatus.READY, enqueued_at=None)
@@ -76,7 +74,7 @@ class EventlogBackend(BaseTaskBackend):
         update(result, id=store.enqueue(declared, args, kwargs, on_enqueued))
         return result
 
-    def get_result(self, result_id: str) -> "TaskResult[Any]":
+    def get_result(self, result_id: str) -> TaskResult[Any]:
         return self._store.read_result(str(result_id))
 
     def work(

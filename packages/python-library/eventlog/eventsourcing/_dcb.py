@@ -39,7 +39,7 @@ class DCBRecorder(_Recorder):  # type: ignore[misc]
     def head(self) -> int | None:
         return last_position(self._store)
 
-    def read(self, query: Any = None, *, after: int | None = None, limit: int | None = None) -> "_Response":
+    def read(self, query: Any = None, *, after: int | None = None, limit: int | None = None) -> _Response:
         head = self.head()
         events = read(self._store, _to_query(query), (after or 0) - 1, head or 0, NO_LIMIT if limit is None else limit)
         if limit is not None:
@@ -58,7 +58,7 @@ class DCBRecorder(_Recorder):  # type: ignore[misc]
                 after = min(after, native.head())
             return native.append(encoded, "", query, after, [], [])[0] + 1
 
-    def subscribe(self, query: Any = None, *, after: int | None = None) -> "_Subscription":
+    def subscribe(self, query: Any = None, *, after: int | None = None) -> _Subscription:
         return _Subscription(self, Follower(self._store, _to_query(query), after))
 
 

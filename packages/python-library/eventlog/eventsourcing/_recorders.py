@@ -154,7 +154,7 @@ class ApplicationRecorder(AggregateRecorder, persistence.ApplicationRecorder):
     def max_notification_id(self) -> int | None:
         return last_position(self._store)
 
-    def subscribe(self, gt: int | None = None, topics: Sequence[str] = ()) -> "_Subscription":
+    def subscribe(self, gt: int | None = None, topics: Sequence[str] = ()) -> _Subscription:
         return _Subscription(self, Follower(self._store, _of_topics(topics), gt))
 
     def to_notification(self, stored: _core.StoredEvent) -> persistence.Notification:
