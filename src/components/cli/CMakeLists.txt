@@ -88,10 +88,9 @@ set_target_properties(eventlog_static PROPERTIES
   CXX_LINKER_LAUNCHER
     "${PROJECT_SOURCE_DIR}/cmake/link_statically.sh;only=;curl=${EVENTLOG_STATIC_CURL}"
   OUTPUT_NAME eventlog RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/static)
+get_target_property(libraries eventlog_tool LINK_LIBRARIES)  # a generator expression is transitive
 target_link_libraries(eventlog_static PRIVATE
-  eventlog_no_mirror
-  $<FILTER:$<TARGET_PROPERTY:eventlog_tool,LINK_LIBRARIES>,EXCLUDE,${omitted}>
-  ${replacements})
+  eventlog_no_mirror "$<FILTER:${libraries},EXCLUDE,${omitted}>" ${replacements})
 # Suppresses the linker warnings about name service (NSS) modules, which static_program.cc disables.
 target_link_options(eventlog_static PRIVATE -static-pie -s -Wl,--gc-sections,--no-warnings)
 
@@ -102,5 +101,5 @@ set_target_properties(eventlog_full PROPERTIES
   CXX_LINKER_LAUNCHER
     "${PROJECT_SOURCE_DIR}/cmake/link_statically.sh;only=absl,re2;curl="
   OUTPUT_NAME eventlog-full RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/static)
-target_link_libraries(eventlog_full PRIVATE $<TARGET_PROPERTY:eventlog_tool,LINK_LIBRARIES>)
+target_link_libraries(eventlog_full PRIVATE ${libraries})
 target_link_options(eventlog_full PRIVATE -s -Wl,--gc-sections)
