@@ -34,13 +34,20 @@ in_recent_folders() {
     sed -n 's|\(.*\)/.*|^\1/[^/]*$|p' | sort -u) || true
 }
 
+# can_check <language> <minimum version> <command that prints the version>...
+can_check() {
+  tests/support/has_version.sh "${@:2}" && return
+  echo "dev: $3 $2 or later is not installed; skipping the $1 checks"
+  return 1
+}
+
 # Runs ruff, import-linter and mypy. pyproject.toml lists the files that they check.
 tidy_python() {
-  need_python
+  need_python || { echo "dev: the Python checks need Python 3.14 or later, and PyPI packages" >&2 && return 1; }
   local bin=build-python/bin
   if ! $bin/python -c 'import importlinter, prometheus_client, wasmtime; __import__("django-stubs")' 2>/dev/null; then
     # The other packages provide type information.
-    $bin/pip install -q ruff==0.17.8 confluent-kafka==2.16.2 prometheus-client==0.27.0 wasmtime \
+    $bin/pip install -q ruff==0.17.9 confluent-kafka==2.16.2 prometheus-client==0.27.0 wasmtime \
       types-protobuf django-stubs==6.1.4 import-linter==2.18
   fi
   $bin/ruff check --quiet --no-cache  # the cache misses a new module that changes the import order
@@ -54,16 +61,18 @@ tidy_python() {
 
 # Runs tsc and eslint on JavaScript and TypeScript.
 tidy_javascript() {
-  if ! command -v npm >/dev/null; then
-    echo "dev: npm is not installed; skipping the JavaScript checks"
-    return
+  can_check JavaScript 26 node --version && can_check JavaScript 11 npm --version || return 0
+  # typescript-eslint needs the JavaScript API of TypeScript 6. The package is compiled with 7.
+  local packages=(eslint@10.17.0 @eslint/js@10 typescript-eslint@8.80.0 typescript@6.0.3
+    typescript-7@npm:typescript@7.1.2 @types/node@26 @jest/globals@30 jest-environment-node@30
+    vitest@5 kafkajs@2)
+  if ! cmp -s node_modules/.requested <<<"${packages[*]}"; then
+    rm -rf node_modules
+    npm install --silent --no-save --no-package-lock --ignore-scripts "${packages[@]}"
+    echo "${packages[*]}" >node_modules/.requested
   fi
-  [ -x node_modules/.bin/eslint ] ||
-    npm install --silent --no-save --no-package-lock --ignore-scripts eslint@10.17.0 @eslint/js@10 \
-      typescript-eslint@8.76.0 typescript@6.0.3 @types/node@20 @jest/globals@30 \
-      jest-environment-node@30 vitest@4 kafkajs@2
-  node_modules/.bin/tsc --project packages/javascript/tsconfig.check.json
-  node_modules/.bin/tsc --project src/components/kafka/console/page
+  node_modules/typescript-7/bin/tsc --project packages/javascript/tsconfig.check.json
+  node_modules/typescript-7/bin/tsc --project src/components/kafka/console/page
   node_modules/.bin/eslint --config packages/javascript/eslint.config.mjs packages/javascript/src \
     examples/clients tests/system/language_packages tests/system/conformance \
     src/components/kafka/console/page
@@ -71,10 +80,7 @@ tidy_javascript() {
 
 # Compiles the Java code, with warnings as errors.
 tidy_java() {
-  if ! command -v mvn >/dev/null; then
-    echo "dev: Maven is not installed; skipping the Java checks"
-    return
-  fi
+  can_check Java 25 javac --version && can_check Java 3.10 mvn --version || return 0
   need zip
   packages/wasm/empty build-java
   quietly packages/java/build build-java 0 build-java
@@ -89,10 +95,7 @@ tidy_java() {
 }
 
 tidy_go() {
-  if ! command -v go >/dev/null; then
-    echo "dev: Go is not installed; skipping the Go checks"
-    return
-  fi
+  can_check Go 1.27 go version || return 0
   local module
   for module in tests/core/multiprocess/linearizable benchmarks/logs/jetstream \
     tests/system/conformance/go examples/clients; do
@@ -101,10 +104,7 @@ tidy_go() {
 }
 
 tidy_rust() {
-  if ! command -v cargo >/dev/null; then
-    echo "dev: Cargo is not installed; skipping the Rust checks"
-    return
-  fi
+  can_check Rust 1.100 cargo --version || return 0
   local manifest=benchmarks/logs/rust/Cargo.toml
   cargo fmt --check --manifest-path $manifest
   cargo clippy --quiet --locked --manifest-path $manifest --target-dir build-rust -- -D warnings

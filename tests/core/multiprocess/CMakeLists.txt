@@ -6,10 +6,12 @@ target_link_libraries(shared_tests PRIVATE eventlog_lab)
 
 add_executable(shared_history history.cc)
 target_link_libraries(shared_history PRIVATE eventlog_lab)
-find_program(GO go)
-if(GO AND EVENTLOG_TEST_CLIENTS)  # the test downloads a Go module
+if(EVENTLOG_TEST_CLIENTS)  # the test downloads a Go module
+  eventlog_has_version(has_go 1.27 go version)
+endif()
+if(has_go)
   set(name "shared: multi-process histories with kills are linearizable (Porcupine)")
-  add_test(NAME ${name} COMMAND ${GO} run . $<TARGET_FILE:shared_history>
+  add_test(NAME ${name} COMMAND go run . $<TARGET_FILE:shared_history>
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/linearizable)
   set_tests_properties(${name} PROPERTIES LABELS shared TIMEOUT ${eventlog_test_seconds})
 endif()

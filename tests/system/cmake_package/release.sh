@@ -25,7 +25,7 @@ grep -q 'OpenSSL' "$work/archive/LICENSE" || fails "the licenses of libraries ar
 depends=$(dpkg-deb -f "$work"/out/eventlog-full_1.2.3_*.deb Depends)
 [[ $depends == *libc6* && ! $depends =~ absl|re2 ]] || fails "eventlog-full depends on $depends"
 
-if python3 -m venv "$work/venv" >/dev/null 2>&1; then
+if "$source/tests/support/has_version.sh" 3.14 python3 --version && python3 -m venv "$work/venv" >/dev/null 2>&1; then
   "$source/packages/cli/build" "$work/programs" 1.2.3 "$work/out"
   "$work/venv/bin/pip" install -q --no-index --find-links "$work/out" eventlog-cli
   "$work/venv/bin/eventlog" --version >/dev/null || fails "the wheel has not installed the command"
