@@ -1,6 +1,6 @@
 module jetstream
 
-go 1.26.8
+go 1.27
 
 require (
 	github.com/nats-io/nats-server/v2 v2.14.9

@@ -31,7 +31,7 @@ type call struct {
 // The newest record of a key.
 type record struct{ value, offset int64 }
 
-func step(state, input, _ interface{}) (bool, interface{}) {
+func step(state, input, _ any) (bool, any) {
 	last, c := state.(record), input.(call)
 	mayBeAt := last.offset == c.offset || last.offset == unknown
 	switch {
@@ -46,7 +46,7 @@ func step(state, input, _ interface{}) (bool, interface{}) {
 }
 
 var model = porcupine.Model{
-	Init: func() interface{} { return record{noValue, noValue} },
+	Init: func() any { return record{noValue, noValue} },
 	Step: step,
 	Partition: func(history []porcupine.Operation) [][]porcupine.Operation {
 		keys := make([][]porcupine.Operation, 4)
@@ -66,7 +66,7 @@ func historyOf(program string, seed int) []porcupine.Operation {
 		log.Fatalf("seed %d: %v", seed, err)
 	}
 	var history []porcupine.Operation
-	for _, line := range strings.Split(strings.TrimSpace(string(output)), "\n") {
+	for line := range strings.SplitSeq(strings.TrimSpace(string(output)), "\n") {
 		var o porcupine.Operation
 		var c call
 		_, err := fmt.Sscan(line, &o.ClientId, &c.key, &o.Call, &o.Return, &c.kind, &c.expected,
