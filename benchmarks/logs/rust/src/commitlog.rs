@@ -6,7 +6,7 @@ use std::time::Instant;
 use commitlog::message::MessageSet;
 use commitlog::{CommitLog, LogOptions, ReadLimit};
 
-use crate::job::{print_throughput, Job, Tally};
+use crate::job::{Job, Tally, print_throughput};
 use crate::load::measure_load;
 
 /// Ten times the default, so that the index is rarely remapped during a run.

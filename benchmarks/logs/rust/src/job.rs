@@ -17,10 +17,17 @@ pub struct Job {
 impl Job {
     pub fn from_arguments() -> Self {
         let arguments: Vec<String> = std::env::args().skip(1).collect();
-        let [system, operation, directory, bytes, threads, durable, records, seconds] =
-            <[String; 8]>::try_from(arguments).expect(
-                "expected: SYSTEM OPERATION DIRECTORY BYTES THREADS DURABLE RECORDS SECONDS",
-            );
+        let [
+            system,
+            operation,
+            directory,
+            bytes,
+            threads,
+            durable,
+            records,
+            seconds,
+        ] = <[String; 8]>::try_from(arguments)
+            .expect("expected: SYSTEM OPERATION DIRECTORY BYTES THREADS DURABLE RECORDS SECONDS");
         Self {
             system,
             operation,

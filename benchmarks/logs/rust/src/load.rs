@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
-use crate::job::{print_throughput, Job, Tally};
+use crate::job::{Job, Tally, print_throughput};
 
 /// Reading the clock for every record would be a large part of an append without fsync.
 const RECORDS_PER_CLOCK_READ: u64 = 64;

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use okaywal::{Configuration, Entry, EntryId, LogManager, SegmentReader, WriteAheadLog};
 
-use crate::job::{print_throughput, Job, Tally};
+use crate::job::{Job, Tally, print_throughput};
 use crate::load::measure_load;
 
 /// An upper bound of what okaywal adds to an entry with one chunk.

@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use walrus_rust::{FsyncSchedule, ReadConsistency, Walrus};
 
-use crate::job::{print_throughput, Job, Tally};
+use crate::job::{Job, Tally, print_throughput};
 use crate::load::measure_load;
 
 const TOPIC: &str = "t";
@@ -15,8 +15,11 @@ const MAX_BATCH_BYTES: usize = 1 << 20;
 
 fn open(job: &Job, schedule: FsyncSchedule) -> Walrus {
     // walrus reads these two settings only from the environment.
-    std::env::set_var("WALRUS_DATA_DIR", &job.directory);
-    std::env::set_var("WALRUS_QUIET", "1");
+    // SAFETY: the driver opens one log, before it starts any thread.
+    unsafe {
+        std::env::set_var("WALRUS_DATA_DIR", &job.directory);
+        std::env::set_var("WALRUS_QUIET", "1");
+    }
     // The readers of the other systems do not persist their position either.
     let consistency = ReadConsistency::AtLeastOnce {
         persist_every: u32::MAX,
