@@ -3,13 +3,13 @@
 
 # Installs into the user's cache. Debian has no package, but Maven Central has a small test build.
 setup_elasticsearch() {
-  local cache=$HOME/.cache/eventlog name=elasticsearch-8.15.0 scratch
+  local cache=$HOME/.cache/eventlog name=elasticsearch-8.19.21 scratch
   [ ! -d "$cache/$name" ] && command -v mvn >/dev/null || return 0
   echo "dev: downloading $name"
   mkdir -p "$cache"
   scratch=$(mktemp -d "$cache/new.XXXXXX")
   quietly mvn -q dependency:copy -Dmdep.useBaseVersion=true -DoutputDirectory="$scratch" \
-    -Dartifact=org.elasticsearch.distribution.integ-test-zip:elasticsearch:8.15.0:zip
+    -Dartifact=org.elasticsearch.distribution.integ-test-zip:elasticsearch:8.19.21:zip
   quietly unzip -q "$scratch/$name.zip" -d "$scratch"
   mv "$scratch/$name" "$cache"
   rm -r "$scratch"

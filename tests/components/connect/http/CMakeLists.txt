@@ -8,7 +8,7 @@ target_link_libraries(sink_program PRIVATE eventlog_http_sinks eventlog_compile)
 # `./dev setup servers` installs Elasticsearch in this location.
 find_package(Java COMPONENTS Runtime QUIET)
 find_path(ELASTICSEARCH bin/elasticsearch NO_DEFAULT_PATH
-  PATHS $ENV{HOME}/.cache/eventlog/elasticsearch-8.15.0)
+  PATHS $ENV{HOME}/.cache/eventlog/elasticsearch-8.19.21)
 set(java "")
 if(Java_FOUND)
   file(REAL_PATH ${Java_JAVA_EXECUTABLE} java)

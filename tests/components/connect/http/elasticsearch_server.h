@@ -37,9 +37,10 @@ class ElasticsearchServer {
                   "network.host: 127.0.0.1\nhttp.port: 0\ntransport.port: 0\npath.data: " +
                       directory_ / "data" + "\npath.logs: " + directory_ / "logs" + "\n");
     const std::string output = directory_ / "output";
-    // Elasticsearch does not run as root.
-    const std::string command = std::string("exec ") + (geteuid() == 0 ? "unshare --user " : "") +
-                                EVENTLOG_ELASTICSEARCH "/bin/elasticsearch > " + output + " 2>&1";
+    // Elasticsearch does not run as root. It attaches an agent to its JVM, which needs mapped IDs.
+    const std::string user = geteuid() == 0 ? "unshare --map-user=1 --map-group=1 " : "";
+    const std::string command =
+        "exec " + user + EVENTLOG_ELASTICSEARCH "/bin/elasticsearch > " + output + " 2>&1";
     child_ = fork();
     if (child_ == 0) {
       setpgid(0, 0);  // the launcher starts a child process
