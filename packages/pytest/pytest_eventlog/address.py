@@ -1,7 +1,5 @@
 """Reserves an address, so that applications can read it before a broker listens on it."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager

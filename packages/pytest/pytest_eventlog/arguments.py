@@ -1,7 +1,5 @@
 """Converts the arguments of Broker's methods to JSON, and rejects those that have no unambiguous meaning."""
 
-from __future__ import annotations
-
 import json
 import operator
 from base64 import b64encode

@@ -1,7 +1,5 @@
 """Controls a broker with JSON over HTTP, on the same port that Kafka clients use."""
 
-from __future__ import annotations
-
 import json
 import logging
 import os

@@ -3,8 +3,6 @@
 Mock libraries replace socket.socket, socket.getaddrinfo or HTTPConnection, but not the _socket module beneath them.
 """
 
-from __future__ import annotations
-
 import _socket
 import selectors
 from contextlib import closing, suppress

@@ -1,7 +1,5 @@
 """Detects tests that use one broker concurrently, because the reset before one would erase the other's records."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Runs a broker process: the package's `eventlog` executable or WebAssembly build, or else the installed CLI."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

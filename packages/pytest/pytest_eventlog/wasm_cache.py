@@ -1,7 +1,5 @@
 """Compiles broker.wasm once, and caches the result in a per-user folder."""
 
-from __future__ import annotations
-
 import os
 import platform
 import sys

@@ -3,8 +3,6 @@
 python -m pytest_eventlog.wasm_host serve --memory --brokers=3 --topic=orders:4
 """
 
-from __future__ import annotations
-
 import os
 import socket
 import sys
