@@ -1,5 +1,5 @@
 # Provides the dependencies of the builds that cross.sh configures, from the folder TOOLS.
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(libraries ${TOOLS}/libraries)
 set(CoreFoundation -lc CACHE STRING "")  # what Abseil links on macOS

@@ -2,7 +2,7 @@
 # code.
 cmake_minimum_required(VERSION 3.25...4.4)
 project(eventlog_wasm LANGUAGES C CXX)
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 file(REAL_PATH ${PROJECT_SOURCE_DIR}/../.. root)
 set(src ${root}/src)
 set(libraries ${PROJECT_BINARY_DIR}/libraries)
