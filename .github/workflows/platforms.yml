@@ -18,10 +18,10 @@ jobs:
       matrix:
         include:
           - runner: ubuntu-24.04
-            container: alpine:3.22
-            install: apk add g++ cmake samurai linux-headers python3-dev abseil-cpp-dev fmt-dev xxhash-dev lz4-dev catch2-3
+            container: python:3.15-alpine
+            install: apk add g++ cmake samurai linux-headers abseil-cpp-dev fmt-dev xxhash-dev lz4-dev catch2-3
           - runner: ubuntu-24.04-arm
-            install: sudo apt-get update && sudo apt-get install -y ninja-build ccache python3-dev python3-venv libabsl-dev libfmt-dev libxxhash-dev liblz4-dev catch2
+            install: sudo apt-get update && sudo apt-get install -y ninja-build ccache libabsl-dev libfmt-dev libxxhash-dev liblz4-dev catch2
             target: all  # emulators hide faults of memory ordering, so run all tests of the core
             labels: .
           - runner: macos-15
@@ -29,7 +29,11 @@ jobs:
           - runner: macos-15-intel
             install: brew install ninja abseil fmt xxhash lz4
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
+        if: ${{ !matrix.container }}
+        with:
+          python-version: "3.15"
       - name: Install the dependencies
         run: ${{ matrix.install }}
       - name: Test the library
@@ -50,7 +54,7 @@ jobs:
       run:
         shell: msys2 {0}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - uses: msys2/setup-msys2@v2
         with:
           msystem: UCRT64

@@ -22,10 +22,10 @@ jobs:
       fail-fast: false
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-15, macos-15-intel, windows-2025]
-        python: ["3.11", "3.14"]
+        python: ["3.14", "3.15"]
         image: [""]
         include:
-          - {runner: ubuntu-24.04, python: "3.14", image: "python:3.14-alpine"}
+          - {runner: ubuntu-24.04, python: "3.15", image: "python:3.15-alpine"}
     env:
       SELFTEST: >-
         python -m pip install --no-index --only-binary :all: --find-links wheels eventlog-db &&
@@ -37,7 +37,7 @@ jobs:
           TAG: ${{ inputs.tag || github.event.release.tag_name }}
           GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         if: ${{ !matrix.image }}
         with:
           python-version: ${{ matrix.python }}
