@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # measure.sh EVENTLOG [RECORDS]: runs the topologies of `./dev bench streams` with Kafka Streams, on
-# a log that the CLI EVENTLOG serves. Prints millions of records per second. Needs Java 17 and
+# a log that the CLI EVENTLOG serves. Prints millions of records per second. Needs Java 25 and
 # Maven.
 set -euo pipefail
 eventlog=$(readlink -f "$1")

@@ -46,6 +46,8 @@ JVM_OPTIONS = [
     "-Djvm.resource.tracing=false",
     "-Ddisable.resource.warning=true",
     "-Ddisable.single.threaded.check=true",
+    "--enable-native-access=ALL-UNNAMED",
+    "--sun-misc-unsafe-memory-access=allow",
     "--add-exports=jdk.unsupported/sun.misc=ALL-UNNAMED",
     *(f"--add-opens=java.base/{package}=ALL-UNNAMED" for package in OPENED_PACKAGES),
 ]

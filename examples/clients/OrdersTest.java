@@ -18,7 +18,7 @@ class OrdersTest {
   @Test
   void anOrderIsStoredWithItsCustomer(KafkaBroker broker) throws Exception {
     place(broker, "order-1");
-    var order = broker.records("orders").get(0);
+    var order = broker.records("orders").getFirst();
     assertEquals("alice", order.key());
     assertEquals("order-1", order.value());
   }

@@ -57,10 +57,7 @@ class EventlogJunitTest {
     var command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
     command.add("-Dos.arch=" + System.getProperty("os.arch"));
     command.addAll(List.of(options));
-    // Use an argument file: Java 17 encodes arguments in file.encoding, which a test may change.
-    Path path = Files.createTempFile(Path.of("target"), "path", "");
-    Files.writeString(path, "-cp '" + System.getProperty("java.class.path") + "'");
-    command.addAll(List.of("@" + path, main.getName()));
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
     return new ProcessBuilder(command).start();
   }
 

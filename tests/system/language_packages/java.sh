@@ -20,10 +20,12 @@ for library in OpenSSL abseil Chicory; do
 done
 ! { unzip -l "$package.jar" && cat "$package.pom"; } | grep 'com/dylibso\|<artifactId>wasi' ||
   fail "Chicory is not shaded, so it could conflict with a project's own copy"
-mkdir suite junit4
+mkdir suite junit4 junit5
 cp "$source"/examples/clients/{pom.xml,*.java} "$source"/tests/system/language_packages/*.java suite
 cp "$source/examples/clients/Shop.java" junit4
-sed 's/org.junit.jupiter/junit/; s/junit-jupiter/junit/; s/5\.14\.2/4.13.2/' suite/pom.xml >junit4/pom.xml
+sed 's/org.junit.jupiter/junit/; s/junit-jupiter/junit/; s/6\.1\.3/4.13.2/' suite/pom.xml >junit4/pom.xml
+cp "$source"/examples/clients/{Shop,OrdersTest}.java junit5
+sed 's/6\.1\.3/5.14.5/' suite/pom.xml >junit5/pom.xml
 # Maven Central has Confluent's registry client only as part of Apache Flink.
 sed -i 's|</dependencies>|<dependency><groupId>org.apache.flink</groupId><version>2.3.0</version>\
   <artifactId>flink-sql-avro-confluent-registry</artifactId></dependency>&|' suite/pom.xml
@@ -53,6 +55,7 @@ mvn -B -f suite test "-DargLine=-Dhttp.proxyHost=127.0.0.1 -Dhttp.proxyPort=1 -D
 threads=(-Djunit.jupiter.execution.parallel.config.{strategy=fixed,fixed.parallelism=6})
 mvn -B -f suite surefire:test "${threads[@]}" '-Dtest=RegistryTest,RunningApplicationTest*'
 mvn -B -f junit4 test
+mvn -B -f junit5 test
 echo "with WebAssembly:"
 offline mvn -B -o -f suite surefire:test "${threads[@]}" "-DargLine=-Dos.arch=riscv64 -Dfile.encoding=windows-1252"
 "$source/tests/system/language_packages/maven_central.sh" "$source" "$work/central"

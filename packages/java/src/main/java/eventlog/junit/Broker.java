@@ -131,7 +131,7 @@ public class Broker {
       ProducerRecord<K, V> record, Serializer<K> keys, Serializer<V> values) {
     byte[] body = Json.of(Records.toFields(record, keys, values)).utf8();
     Json appended = control().store("/topics/" + encode(record.topic()), body);
-    return Records.toMetadata(record.topic(), appended.elements().get(0));
+    return Records.toMetadata(record.topic(), appended.elements().getFirst());
   }
 
   /** Returns the committed records as strings, sorted by partition and offset. */

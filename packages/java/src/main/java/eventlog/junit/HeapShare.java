@@ -43,7 +43,7 @@ final class HeapShare {
   /** Returns the bytes that this broker may allocate: all brokers share half of the heap. */
   long limit() {
     long left = HEAP / 2 - (occupiedByAll.get() - occupied);
-    return Math.max(MIN_LIMIT, Math.min(left, MAX_LIMIT));
+    return Math.clamp(left, MIN_LIMIT, MAX_LIMIT);
   }
 
   /** Returns the error message for records that exceed this limit. */

@@ -26,23 +26,19 @@ record Json(String text) {
 
   /** Encodes maps, lists, strings, bytes, numbers, booleans, null and other Json values. */
   static Json of(Object value) {
-    if (value instanceof Map<?, ?> fields) {
-      return new Json(
-          fields.entrySet().stream()
-              .map(field -> of(field.getKey()) + ":" + of(field.getValue()))
-              .collect(joining(",", "{", "}")));
-    }
-    if (value instanceof List<?> elements) {
-      return new Json(
-          elements.stream().map(Json::of).map(Json::text).collect(joining(",", "[", "]")));
-    }
-    if (value instanceof byte[] bytes) {
-      return of(Map.of("base64", Base64.getEncoder().encodeToString(bytes)));
-    }
-    if (value instanceof String string) {
-      return new Json('"' + SPECIAL.matcher(requireUnicode(string)).replaceAll(Json::escape) + '"');
-    }
-    return new Json(String.valueOf(value));
+    return switch (value) {
+      case Map<?, ?> fields ->
+          new Json(
+              fields.entrySet().stream()
+                  .map(field -> of(field.getKey()) + ":" + of(field.getValue()))
+                  .collect(joining(",", "{", "}")));
+      case List<?> elements ->
+          new Json(elements.stream().map(Json::of).map(Json::text).collect(joining(",", "[", "]")));
+      case byte[] bytes -> of(Map.of("base64", Base64.getEncoder().encodeToString(bytes)));
+      case String string ->
+          new Json('"' + SPECIAL.matcher(requireUnicode(string)).replaceAll(Json::escape) + '"');
+      case null, default -> new Json(String.valueOf(value));
+    };
   }
 
   /** Returns the string. Throws IllegalArgumentException if UTF-8 cannot represent it. */

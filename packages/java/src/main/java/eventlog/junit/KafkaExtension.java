@@ -37,6 +37,7 @@ public final class KafkaExtension
 
   /** Each test has its own store, whose lookups fall back to the store of its class. */
   @Override
+  @SuppressWarnings("deprecation") // JUnit 5 lacks the replacement, computeIfAbsent
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
     KafkaBroker broker = storeOf(context).getOrComputeIfAbsent(KafkaBroker.class);
     if (context.getTestMethod().isEmpty()) broker.beforeAll(context);

@@ -82,13 +82,13 @@ final class RunningClasses {
 
   /** Attributes a new baseline to the innermost class, if any is running. */
   void pushBaseline() {
-    if (!entries.isEmpty()) entries.get(entries.size() - 1).baselines++;
+    if (!entries.isEmpty()) entries.getLast().baselines++;
   }
 
   void popBaseline() {
-    for (int i = entries.size() - 1; i >= 0; i--) {
-      if (entries.get(i).baselines == 0) continue;
-      entries.get(i).baselines--;
+    for (var entry : entries.reversed()) {
+      if (entry.baselines == 0) continue;
+      entry.baselines--;
       return;
     }
   }

@@ -71,9 +71,7 @@ final class WasmHost implements Server {
       host.release();
       throw e;
     }
-    var thread = new Thread(null, host::serve, "eventlog-broker", STACK_BYTES);
-    thread.setDaemon(true);
-    thread.start();
+    Thread.ofPlatform().name("eventlog-broker").stackSize(STACK_BYTES).daemon().start(host::serve);
     return host;
   }
 
