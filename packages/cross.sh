@@ -49,10 +49,11 @@ need_foreign_python() {
   local folder=$ports/python-$1-$2
   need_nanobind
   [ -d "$folder/include" ] ||
-    quietly micromamba create -y --no-pyc -c conda-forge -p "$folder" --platform "${platforms[$1]}" "python=$2"
+    CONDA_OVERRIDE_OSX=14.4 quietly micromamba create -y --no-pyc -c conda-forge -p "$folder" \
+      --platform "${platforms[$1]}" "python=$2=*_cp${2/./}"
 }
 
-# need_musl_python <Debian release> <version>: sets $musl_python.
+# need_musl_python <Debian release> <version>: sets $musl_python. Returns 77 if the source is unavailable.
 need_musl_python() {
   need dpkg-dev make musl-tools
   musl_python=$ports/python-musl-$2/bin/python3

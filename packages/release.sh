@@ -45,8 +45,7 @@ build_arm64() {
 # build_cross_modules <folder> <target of zig> <CMAKE_SYSTEM_NAME>
 build_cross_modules() {
   local folder=build-wheels/$1 zig=$ports/zig/ziglang/lib
-  need_foreign_python "$3" 3.11
-  need_foreign_python "$3" 3.12
+  need_foreign_python "$3" 3.14
   cross_configure "$2" "$3" -G Ninja -S packages/python-library/cross -B "$folder"
   quietly cmake --build "$folder" --parallel "$jobs"
   {
@@ -58,7 +57,10 @@ build_cross_modules() {
 
 # Builds the sdist and the wheels of the Python library, and tests them as installed packages.
 release_python_library() {
-  need_python
+  if ! need_python; then
+    echo "dev: packages/python-library is skipped, because it needs Python 3.14 or later, and PyPI packages"
+    return
+  fi
   quietly build-python/bin/python -c 'import scikit_build_core.build as b; b.build_sdist("release")'
   echo "dev: installing the sdist of packages/python-library"
   JOBS=$jobs tests/system/python/from_source.sh "$PWD/release/eventlog_db-$1.tar.gz"
@@ -78,11 +80,20 @@ release_python_library() {
   test_wheels release
 }
 
+# can_build <folder in packages/>
+can_build() {
+  local has=tests/support/has_version.sh
+  case $1 in
+    java) $has 25 javac --version && $has 3.10 mvn --version ;;
+    javascript) $has 26 node --version && command -v npm >/dev/null ;;
+  esac
+}
+
 release() {
   need_base
   need python3 zip dpkg-dev
   local programs=build/programs version kind machine missing
-  local -A needed=([java]=mvn [javascript]=npm)
+  local -A needed=([java]="Java 25 and Maven 3.10" [javascript]="Node 26 and npm")
   quietly packages/static_curl build-curl/source build-curl
   quietly cmake --preset release -DEVENTLOG_STATIC_CURL="$PWD/build-curl/lib/libcurl.a"
   build_preset release eventlog_static eventlog_full
@@ -95,10 +106,10 @@ release() {
   version=$(build/static/eventlog --version)
   rm -rf release
   for kind in cli java javascript linux pytest; do
-    if command -v "${needed[$kind]:-true}" >/dev/null; then
+    if can_build "$kind"; then
       quietly "packages/$kind/build" "$programs" "${version#eventlog }" release
     else
-      echo "dev: packages/$kind is skipped, because ${needed[$kind]} is not installed"
+      echo "dev: packages/$kind is skipped, because it needs ${needed[$kind]}"
     fi
   done
   for machine in "$programs"/*; do
@@ -110,7 +121,7 @@ release() {
   if [ -n "$missing" ]; then
     echo "dev: packages/owner.conf does not set ${missing//$'\n'/, }. The packages work without that,"
     echo "dev: but Maven Central requires all settings, so maven-central.zip was not built"
-  elif command -v mvn >/dev/null; then
+  elif can_build java; then
     need gpg gpg-agent
     packages/java/bundle "${version#eventlog }" release
   fi

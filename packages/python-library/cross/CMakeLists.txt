@@ -1,4 +1,4 @@
-# Builds the modules of the wheels for musl, macOS or Windows. Each needs only the libraries of its
+# Builds the module of the wheel for musl, macOS or Windows. It needs only the libraries of its
 # system. `./dev release` fetches the dependencies, and passes their folder as TOOLS.
 cmake_minimum_required(VERSION 3.25...4.4)
 project(eventlog_cross LANGUAGES C CXX)
@@ -12,7 +12,5 @@ add_subdirectory(../../.. eventlog EXCLUDE_FROM_ALL)
 get_directory_property(eventlog_VERSION DIRECTORY ../../.. DEFINITION PROJECT_VERSION)
 add_subdirectory(../native native)
 
-# As in manylinux/, each module's folder is named after its wheel's tags.
-set(modules ${PROJECT_BINARY_DIR}/modules)
-eventlog_cross_module(cp311 ${modules}/cp311-cp311 3.11)
-eventlog_cross_module(abi3 ${modules}/cp312-abi3 3.12 Py_LIMITED_API=0x030C0000)
+# As in manylinux/, the module's folder is named after its wheel's tags.
+eventlog_cross_module(abi3 ${PROJECT_BINARY_DIR}/modules/cp314-abi3 3.14 Py_LIMITED_API=0x030E0000)

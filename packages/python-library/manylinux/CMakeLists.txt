@@ -3,7 +3,7 @@
 # as TOOLS.
 cmake_minimum_required(VERSION 3.25...4.4)
 project(eventlog_manylinux LANGUAGES C CXX)
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 find_program(CMAKE_CXX_COMPILER_LAUNCHER ccache)
 add_compile_options(-O2 -DNDEBUG -fvisibility=hidden -ffunction-sections -fdata-sections)
@@ -18,13 +18,11 @@ add_subdirectory(../../.. eventlog EXCLUDE_FROM_ALL)
 get_directory_property(eventlog_VERSION DIRECTORY ../../.. DEFINITION PROJECT_VERSION)
 add_subdirectory(../native native)
 
-# Each module's folder is named after its wheel's tags. nanobind supports the stable ABI from 3.12
-# on.
+# Each module's folder is named after its wheel's tags. Free-threaded 3.14 has no stable ABI.
 set(machine ${CMAKE_SYSTEM_PROCESSOR})
 function(add_module tags suffix python)
   eventlog_python_module(${tags} ${PROJECT_BINARY_DIR}/modules/${tags}/_core.${suffix}.so
     ${TOOLS}/${machine}/python-${python}/include/python${python} ${TOOLS}/nanobind/nanobind ${ARGN})
 endfunction()
-add_module(cp311-cp311 cpython-311-${machine}-linux-gnu 3.11)
-add_module(cp312-abi3 abi3 3.12 Py_LIMITED_API=0x030C0000)
+add_module(cp314-abi3 abi3 3.14 Py_LIMITED_API=0x030E0000)
 add_module(cp314-cp314t cpython-314t-${machine}-linux-gnu 3.14t)

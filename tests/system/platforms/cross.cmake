@@ -8,7 +8,7 @@ if(WIN32)
 endif()
 
 cmake_language(DEFER CALL include packages/python-library/native/CMakeLists.txt)
-cmake_language(DEFER CALL eventlog_cross_module module ${PROJECT_BINARY_DIR} 3.11)
+cmake_language(DEFER CALL eventlog_cross_module module ${PROJECT_BINARY_DIR} 3.14)
 
 # The library inlines xxHash, but its tests compare it with the compiled functions.
 file(CONFIGURE OUTPUT xxhash.c CONTENT

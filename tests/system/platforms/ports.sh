@@ -5,7 +5,7 @@ platforms=$PWD/tests/system/platforms
 
 # configure_port <target of zig> <CMAKE_SYSTEM_NAME> [<argument of cmake>...]
 configure_port() {
-  need_foreign_python "$2" 3.11
+  need_foreign_python "$2" 3.14
   cross_configure "$1" "$2" --preset core -B "$ports/$1" -DEVENTLOG_CCACHE=OFF \
     -DEVENTLOG_PRECOMPILE=OFF -DCMAKE_PROJECT_eventlog_INCLUDE="$platforms/cross.cmake" \
     -DCatch2_DIR="$ports/libraries/usr/lib/cmake/Catch2" "${@:3}"
@@ -114,7 +114,7 @@ test_windows() {
     run_tests "$platforms/windows/skipped_tests.txt" "$wine" "$program" || status=1
   done
   exchange_logs "$wine" "$folder/bin/selftest.exe"
-  "$platforms/windows/python_tests.sh" "$wine" "$ports/python-Windows-3.11" "$folder/_core.pyd"
+  "$platforms/windows/python_tests.sh" "$wine" "$ports/python-Windows-3.14" "$folder/_core.pyd"
   return $status
 }
 
@@ -129,12 +129,15 @@ test_mingw() {
 test_wheels() {
   need llvm-19
   check_imports build-wheels/macos-*/modules/*/_core.so
-  need_musl_python bookworm 3.11
-  "$platforms/musl/wheel.sh" "$musl_python" "$1"
-  need_musl_python trixie 3.13
-  "$platforms/musl/wheel.sh" "$musl_python" "$1"
+  local status=0
+  need_musl_python forky 3.14 || status=$?
+  case $status in
+    0) "$platforms/musl/wheel.sh" "$musl_python" "$1" ;;
+    77) echo "dev: the wheel for musl is NOT TESTED, because the Debian mirror lacks the source of Python 3.14" ;;
+    *) return $status ;;
+  esac
   need_wine
-  "$platforms/windows/wheels.sh" "$wine" "$1" "$ports"/python-Windows-3.1[12]
+  "$platforms/windows/wheels.sh" "$wine" "$1" "$ports/python-Windows-3.14"
 }
 
 # Compiles only the platform layer, against the headers of each system.
@@ -143,7 +146,7 @@ test_layers() {
   local libraries=$ports/libraries target folders folder
   while read -r target folders; do
     for folder in $folders; do printf '#include "%s"\n' "$PWD/src/os/$folder"/*.cc; done >"$ports/layer.cc"
-    "$ports/zig/ziglang/zig" c++ -target "$target" -std=c++20 -g0 -Wall -Wextra -Wconversion -Werror \
+    "$ports/zig/ziglang/zig" c++ -target "$target" -std=c++23 -g0 -Wall -Wextra -Wconversion -Werror \
       -Wthread-safety -Wno-missing-field-initializers -Wno-nullability-completeness \
       -fno-exceptions -fno-rtti -DFMT_HEADER_ONLY -Iinclude -Isrc -isystem "$libraries/abseil" \
       -isystem "$libraries/usr/include" -c "$ports/layer.cc" -o "$ports/layer.o"

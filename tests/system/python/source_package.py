@@ -65,14 +65,14 @@ def test_a_missing_compiler_is_not_reported_as_missing_libraries(sdist: Path, tm
 
 
 def test_release_wheels_have_the_metadata_and_all_sources(sdist: Path, tmp_path: Path) -> None:
-    module = tmp_path / "x86_64/modules/cp312-abi3/_core.abi3.so"
+    module = tmp_path / "x86_64/modules/cp314-abi3/_core.abi3.so"
     module.parent.mkdir(parents=True)
     module.touch()
     (tmp_path / "LICENSE").touch()
     shutil.copy(sdist.with_name(f"{RELEASE}.tar.gz"), tmp_path)
     subprocess.run([sys.executable, PACKAGE / "build", tmp_path, eventlog.__version__, tmp_path], check=True)
 
-    with ZipFile(tmp_path / f"{RELEASE}-cp312-abi3-manylinux_2_28_x86_64.whl") as wheel:
+    with ZipFile(tmp_path / f"{RELEASE}-cp314-abi3-manylinux_2_28_x86_64.whl") as wheel:
         metadata = email.message_from_bytes(wheel.read(f"{RELEASE}.dist-info/METADATA"))
         files = {name for name in wheel.namelist() if name.startswith("eventlog/")}
     sources = [path for path in (PACKAGE / "eventlog").rglob("*") if path.suffix in (".py", ".pyi", ".sql", ".typed")]

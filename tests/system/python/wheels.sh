@@ -53,9 +53,8 @@ start() {
   runs[$1-$2]=$!
 }
 
-for version in 3.11 3.15 3.14t; do start x86_64 $version .; done
-for version in 3.12 3.13 3.14; do start x86_64 $version test_examples.py test_topics.py; done
-for version in 3.11 3.12 3.14t; do start aarch64 $version test_examples.py test_guards.py test_jobs.py; done
+for version in 3.14 3.15 3.14t; do start x86_64 $version .; done
+for version in 3.14 3.14t; do start aarch64 $version test_examples.py test_guards.py test_jobs.py; done
 status=0
 for name in "${!runs[@]}"; do
   wait "${runs[$name]}" || status=1

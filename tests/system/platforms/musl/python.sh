@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # python.sh FOLDER RELEASE VERSION: builds a Python for musl from the source package of a Debian release, because
 # neither Debian nor conda-forge has one. It lacks the modules that need other libraries than zlib. Needs musl-tools.
+# Exits with 77 if the source cannot be downloaded.
 set -euo pipefail
 folder=$(realpath -m "$1") source=$(realpath -m "$1").source
-"$(dirname "$(readlink -f "$0")")/../../../../packages/debian_libraries" "$source" "" "python$3 zlib" "$2"
+"$(dirname "$(readlink -f "$0")")/../../../../packages/debian_libraries" "$source" "" "python$3 zlib" "$2" || exit 77
 export CC=musl-gcc CFLAGS="-O0 -fPIC" MAKEFLAGS=-j${JOBS:-$(nproc)}
 (cd "$source/zlib" && ./configure --static --prefix="$source/z" && make libz.a && make install)
 
@@ -23,7 +24,6 @@ export CC=$source/cc PATH=$source/bin:$PATH MODULE_BUILDTYPE=static
 ./configure --prefix="$folder" --disable-test-modules --without-ensurepip --without-static-libpython \
   OPT="-DNDEBUG -DTHREAD_STACK_SIZE=0x200000" \
   PKG_CONFIG=false CPPFLAGS="-I$source/z/include" LDFLAGS="-L$source/z/lib"
-[ ! -f setup.py ] || cp Modules/Setup.stdlib Modules/Setup.local  # the default since 3.12
 make
 make altbininstall libinstall sharedinstall inclinstall COMPILEALL_OPTS=--help
 "$folder/bin/python$3" -c "import asyncio, math, zlib"

@@ -6,7 +6,7 @@ here=$(dirname "$(readlink -f "$0")") wine=$1 folder=$2 packages=$2/Lib/site-pac
 cd "$here/../../python"
 [ -d "$packages/pytest" ] ||
   python3 -m pip install -q --root-user-action ignore --no-warn-conflicts --no-compile --platform win_amd64 --only-binary :all: \
-    --python-version 3.11 --target "$packages" "$(grep ^pytest requirements.txt)" colorama cronsim freezegun tzdata
+    --python-version 3.14 --target "$packages" "$(grep ^pytest requirements.txt)" colorama cronsim freezegun tzdata
 rm -rf "$packages/eventlog"
 cp -r ../../../packages/python-library/eventlog "$packages"
 cp "$3" "$packages/eventlog"
