@@ -4,13 +4,7 @@ import { Broker, startBroker } from '@eventlog/broker';
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { Socket } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
-
-// kafkajs calls this, and Wine 8 does not support it.
-Socket.prototype.setKeepAlive = function () {
-  return this;
-};
 
 const broker = await startBroker({ topics: { orders: 4 }, brokers: 3 });
 process.env.KAFKA_BOOTSTRAP_SERVERS = broker.address;

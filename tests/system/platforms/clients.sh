@@ -1,13 +1,12 @@
 #!/usr/bin/env bash
-# Runs the package tests with the oldest and the newest supported Node, Python and Java, all from conda-forge.
-# Needs micromamba, build/bin/eventlog and `./dev wasm`. Downloads are cached in build-clients/.
+# Runs the package tests with conda-forge's builds of the supported Node, Python and Java versions.
+# Needs micromamba, Maven 3.10, build/bin/eventlog and `./dev wasm`. Downloads are cached in build-clients/.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../.."
 version=$(build/bin/eventlog --version)
 mkdir -p build-clients
 
-for each in javascript:nodejs=20 javascript:nodejs=26 python:python=3.10 python:python=3.14 java:openjdk=17 \
-  java:openjdk=25; do
+for each in javascript:nodejs=26 python:python=3.14 python:python=3.15 java:openjdk=25; do
   language=${each%:*} program=${each#*:}
   [ $# = 0 ] || [[ " $* " = *" $program "* ]] || continue
   environment=$PWD/build-clients/${program/=/-}
