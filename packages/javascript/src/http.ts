@@ -51,7 +51,7 @@ function startWorker(): Worker {
       void worker.terminate();
     }
   });
-  worker.on('error', (error) => {
+  worker.on('error', (error: Error) => {
     if (worker !== current) return;
     current = undefined;
     for (const call of pending.values()) call.reject(error);

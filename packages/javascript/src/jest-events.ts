@@ -70,7 +70,7 @@ export class JestEvents {
       this.#wrapped.delete(test);
     }
     // A sequential test expects a reset, which is possible only after the concurrent tests have finished.
-    while ([...this.#deadlines.values()].some((deadline) => deadline > Date.now())) await setTimeout(10);
+    while (this.#deadlines.values().some((deadline) => deadline > Date.now())) await setTimeout(10);
     await this.#running.begin(test).catch((error) => test.errors.push(error));
   }
 

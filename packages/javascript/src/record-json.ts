@@ -15,7 +15,6 @@ export interface JsonRecord {
   headers: [NonNullable<JsonData>, JsonData][];
 }
 
-const loneSurrogate = /\p{Surrogate}/u;
 /** In a header name that is not valid UTF-8, each byte above 127 is represented by this code point plus the byte. */
 const escapeBase = 0xdc00;
 
@@ -110,7 +109,7 @@ function encodeHeaders(headers: unknown): JsonData[][] {
 
 function encodeName(name: unknown): JsonData {
   if (name === null || name === undefined) reject('a header name', name, 'pass a string');
-  if (typeof name === 'string' && loneSurrogate.test(name)) {
+  if (typeof name === 'string' && !name.isWellFormed()) {
     const bytes = Buffer.from(name, 'latin1'); // keeps the low byte of each code unit
     if (decodeName(bytes) === name) return encodeBytes(bytes);
   }
@@ -121,7 +120,7 @@ function encodeData(what: string, data: unknown): JsonData {
   if (data === null) return null;
   if (data === undefined) reject(what, data, "pass null for no value, or '' for an empty one");
   if (typeof data === 'string') {
-    if (!loneSurrogate.test(data)) return data;
+    if (data.isWellFormed()) return data;
     reject(what, data, 'UTF-8 cannot encode its lone surrogate, so pass well-formed text or a Buffer');
   }
   if (!isObject(data)) reject(what, data, 'pass String(x) for text, or a Buffer for a binary encoding');

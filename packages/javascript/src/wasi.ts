@@ -1,4 +1,4 @@
-/** The WASI calls that the broker needs. Node's own `node:wasi` is experimental, and crashes in Node 20. */
+/** The WASI calls that the broker needs. Node's own `node:wasi` is experimental. */
 import { randomFillSync } from 'node:crypto';
 import { writeSync } from 'node:fs';
 

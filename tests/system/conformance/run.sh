@@ -24,11 +24,9 @@ prepare_go() {
 }
 
 prepare_javascript() {
-  # @platformatic/kafka needs Node 22 or later.
-  [ -d "$work/node/conda-meta" ] || micromamba create -y -q -p "$work/node" -c conda-forge nodejs=26
   cp -r "$here/javascript" "$work"
-  (cd "$work/javascript" && PATH=$work/node/bin:$PATH npm install --silent --ignore-scripts)
-  application=("$work/node/bin/node" "$work/javascript/application.mjs" "$1")
+  (cd "$work/javascript" && npm install --silent --ignore-scripts)
+  application=(node "$work/javascript/application.mjs" "$1")
 }
 
 prepare_java() {

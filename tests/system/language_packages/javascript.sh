@@ -25,7 +25,7 @@ awk '
 mv page/jest.config.js package/jest.config.cjs
 
 quietly=(--silent --no-audit --no-fund --ignore-scripts)
-npm install "${quietly[@]}" --save-dev ./*.tgz jest@29 @confluentinc/schemaregistry msw@2 nock@14
+npm install "${quietly[@]}" --save-dev ./*.tgz jest@29 @confluentinc/schemaregistry msw@3 nock@15
 grep -q "=== abseil" node_modules/@eventlog/broker/LICENSE || fail "the licenses of libraries are missing"
 PATH=$work/node_modules/.bin:$PATH
 (cd package && jest --testRegex 'test.cjs$')

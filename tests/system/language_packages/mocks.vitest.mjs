@@ -11,15 +11,14 @@ const broker = new Broker();
 const mocks = {
   msw() {
     const server = load('msw/node').setupServer();
-    server.listen({ onUnhandledRequest: 'error' });
+    server.listen({ onUnhandledFrame: 'error' });
     return () => server.close();
   },
   nock() {
-    const nock = load('nock');
+    const nock = load('nock').default;
     nock.disableNetConnect();
     return () => nock.restore();
   },
-  // nock 15 and msw 3 intercept at this level, but fail in Node 20.
   sockets() {
     const connect = vi.spyOn(Socket.prototype, 'connect').mockImplementation(() => {
       throw new Error('sockets are mocked');
