@@ -186,6 +186,17 @@ def test_only_the_annotations_that_are_needed_are_evaluated(log: Log) -> None:
     assert (ref.result(0), frozen.result(0)) == (Item("LAMP"), datetime(2030, 1, 1))
 
 
+def test_the_uuid_of_a_driver_is_accepted(log: Log) -> None:
+    jobs, id = log.queue("jobs", timeout=0), pytest.importorskip("asyncpg.pgproto.pgproto").UUID("7" * 32)
+    row = make_dataclass("Row", [("id", UUID)])
+
+    def load(id: Any, row: Any) -> None:
+        pass
+
+    load.__annotations__ = {"row": row}
+    assert jobs.task(load).options().put(id, row(id)).args == [UUID("7" * 32), row(UUID("7" * 32))]
+
+
 def test_a_result_of_a_subclass_is_kept_as_an_equal_value(log: Log) -> None:
     jobs = log.queue("jobs", timeout=0)
     ref = jobs.task(name="f")(lambda: Counter({Plan.FREE: Point(1)})).options().put()

@@ -7,6 +7,8 @@ therefore needs escaping.
 from datetime import date, datetime, timedelta
 from typing import Any
 
+from eventlog._serialization.comparison import is_uuid
+
 type Path = list[str | int]
 type Kinds = list[tuple[Any, ...]]  # a path, a kind and its details; a container follows its items
 
@@ -42,7 +44,6 @@ class Encoder:
     def _to_text(self, value: Any) -> tuple[str, str]:
         from base64 import b64encode  # these are slow to import
         from decimal import Decimal
-        from uuid import UUID
 
         if self._is(value, datetime):
             zone = getattr(value.tzinfo, "key", None)  # of a ZoneInfo
@@ -55,7 +56,7 @@ class Encoder:
             return "base64", b64encode(value).decode()
         if self._is(value, Decimal):
             return "decimal", str(value)
-        if self._is(value, UUID):
+        if is_uuid(value):
             return "uuid", str(value)
         name = type(value).__name__
         raise TypeError(f"{name} is not JSON serializable, and not a UUID, datetime, date, timedelta, Decimal or bytes")

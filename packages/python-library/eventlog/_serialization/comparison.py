@@ -38,7 +38,11 @@ class _Comparison:
         self._mutables: set[int] = set()
 
     def difference(self, first: Any, second: Any, path: str) -> str | None:
-        is_same_type = type(first) is type(second) or (self._is_state and {type(first), type(second)} == {int, float})
+        is_same_type = (
+            type(first) is type(second)
+            or (self._is_state and {type(first), type(second)} == {int, float})
+            or (is_uuid(first) and is_uuid(second))
+        )
         if self._is_exact and not is_same_type:
             return _describe(first, second, path)
         if (pairs := self.pairs(first, second)) is None:
@@ -79,6 +83,13 @@ class _Comparison:
         return dict.fromkeys([*declared, *(getattr(value, "__dict__", ()) if self._is_exact else ())])
 
 
+def is_uuid(value: object) -> bool:
+    """A subclass counts as `UUID`, because drivers such as asyncpg return their own."""
+    from uuid import UUID  # slow to import
+
+    return isinstance(value, UUID)
+
+
 def _members(first: Iterable[object], second: Iterable[object], step: str) -> Iterator[tuple[str, object, object]]:
     """Pairs the equal members of two sets, which may still differ in their types."""
     counterparts = {each: each for each in second}
@@ -101,4 +112,6 @@ def _describe(first: object, second: object, path: str) -> str:
         return f"{path} would be missing"
     if type(first) is type(second):
         return f"{path} would be read with another value"
-    return f"{path} is a {type(first).__name__}, and would be read as a {type(second).__name__}"
+    name, other = type(first).__name__, type(second).__name__
+    module = f"{type(first).__module__}." if name == other else ""
+    return f"{path} is a {module}{name}, and would be read as a {other}"
