@@ -14,7 +14,7 @@ import pytest
 
 import eventlog
 from databases import Database, new_postgres, new_sqlite, pgbouncer
-from eventlog._database import watchdog
+from eventlog._database import link, watchdog
 from processes import LONG, eventually, raises
 
 SYNC = ["sqlite3", "psycopg", "psycopg2", "raw cursor", "sqlite+pysqlite", "postgresql+psycopg", "postgresql+psycopg2"]
@@ -324,12 +324,17 @@ class Proxy:
         self._server = f"{dict(parse_qsl(url.query))['host']}/.s.PGSQL.5432"
         self.listener = socket.create_server(f"{folder}/.s.PGSQL.5432", family=socket.AF_UNIX)
         self._pairs: list[tuple[socket.socket, socket.socket]] = []
+        self._frozen: set[socket.socket] = set()
         threading.Thread(target=self._accept, daemon=True).start()
 
     def fail_over(self) -> None:
         for _, server in self._pairs:
             with suppress(OSError):
                 server.shutdown(socket.SHUT_RDWR)
+
+    def freeze(self) -> None:
+        """Drops the data of the current connections, whose sessions continue."""
+        self._frozen = {end for pair in self._pairs for end in pair}
 
     def close(self) -> None:
         for each in [self.listener, *(end for pair in self._pairs for end in pair)]:
@@ -346,7 +351,8 @@ class Proxy:
     def _copy(self, source: socket.socket, target: socket.socket) -> None:
         with suppress(OSError):
             while data := source.recv(65536):
-                target.sendall(data)
+                if source not in self._frozen:
+                    target.sendall(data)
 
 
 @pytest.mark.parametrize("kind", ["psycopg", "postgresql+asyncpg"])
@@ -373,6 +379,50 @@ def test_a_vanished_server_is_left_but_a_slow_statement_is_awaited(
         inbox.catch_up(LONG)
     proxy.close()
     assert calls == list("ababcd") and direct.items() == "abcd"
+
+
+@pytest.mark.parametrize("kind", ["psycopg", "postgresql+asyncpg"])
+def test_the_transaction_of_a_dead_connection_is_ended(
+    shop: eventlog.Log,
+    new_client: Callable[..., Client],
+    tmp_path_factory: pytest.TempPathFactory,
+    monkeypatch: pytest.MonkeyPatch,
+    kind: str,
+) -> None:
+    monkeypatch.setattr(watchdog, "_CHECK_SECONDS", 0.1)
+    monkeypatch.setattr(link, "_HAS_SESSION", link._HAS_SESSION.replace("15 s", "1 s"))
+    direct, calls = new_client(kind), []
+    proxy = Proxy(direct.database, tmp_path_factory.mktemp("p"))
+
+    async def bill(transaction: Any, order: eventlog.Record) -> None:
+        calls.append(order.text)
+        await direct.bill(transaction, order)
+        if calls == list("abcd"):
+            proxy.freeze()
+
+    with shop.inbox("billing", "orders", database=Client(kind, proxy.database).argument, apply=bill) as inbox:
+        inbox.catch_up(LONG)
+    proxy.close()
+    assert calls == list("abcdabcd") and direct.items() == "abcd"
+
+
+def test_only_our_own_statements_have_a_lock_timeout(
+    shop: eventlog.Log, new_client: Callable[..., Client], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(link, "_LOCK_TIMEOUT", "200ms")
+    database, settings = new_client("psycopg").database, set()
+
+    def bill(connection: Any, order: eventlog.Record) -> None:
+        settings.add(connection.execute("SHOW lock_timeout").fetchone()[0])
+
+    inbox = shop.inbox("billing", "orders", database=database, apply=bill)
+    inbox.catch_up(LONG)
+    with database.transaction() as other:
+        other.execute("SELECT FROM eventlog_offsets FOR UPDATE")
+        shop.topic("orders").append("e")
+        eventually(lambda: "lock timeout" in str(shop.health()["billing"].error))
+    inbox.catch_up(LONG)
+    assert settings == {"0"}
 
 
 def test_an_inbox_starts_while_the_database_is_down(shop: eventlog.Log, postgres: str) -> None:

@@ -2,10 +2,11 @@
 
 from abc import ABC, abstractmethod
 from contextlib import closing
+from functools import cached_property
 from typing import Any
 
 from eventlog._database.kinds import Dialect
-from eventlog._database.link import Link
+from eventlog._database.link import Link, Session
 from eventlog._database.statements import Steps, arun, run
 from eventlog._database.watchdog import within_deadline
 
@@ -27,8 +28,16 @@ class Driver(ABC):
         if self.dialect == "sqlite":
             return self._connect()
         link = within_deadline(self._connect, Link.close)
-        link.watch(self.connect)
+        try:
+            link.watch(self.connect, self._abandoned)
+        except BaseException:
+            link.close()
+            raise
         return link
+
+    @cached_property
+    def _abandoned(self) -> list[Session]:
+        return []
 
     def join(self) -> Link | None:
         """Returns a link in the calling thread's SQLite transaction, if the driver knows that thread's connection.

@@ -4,7 +4,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import AbstractContextManager, closing, contextmanager, nullcontext, suppress
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from eventlog._base.errors import Error
 from eventlog._base.waiting import wait
@@ -20,8 +20,17 @@ _POSTGRES_IDLE = 0
 
 # A pooler may run each transaction in another session. If this machine dies, the keepalives release its locks.
 _START = """SELECT pg_backend_pid(), CAST(extract(epoch FROM pg_postmaster_start_time()) AS text),
+    CAST(extract(epoch FROM now()) AS text), current_setting('lock_timeout'),
     set_config('tcp_keepalives_idle', '10', true), set_config('tcp_keepalives_interval', '5', true),
     set_config('tcp_keepalives_count', '4', true)"""
+
+# Our own statements report a lock that is not released. Those of handlers keep the connection's setting.
+_LOCK_TIMEOUT = "10s"
+_SET_LOCK_TIMEOUT = "SELECT set_config('lock_timeout', CAST(:timeout AS text), true)"
+
+# Behind a proxy, the server may never learn that a connection is broken, and would keep its locks.
+_END_TRANSACTION = """SELECT pg_terminate_backend(pid) FROM pg_stat_get_activity(CAST(:pid AS int))
+    WHERE CAST(extract(epoch FROM xact_start) AS text) = :began"""
 
 # A session that is idle although this side waits for it has lost a request or a response.
 _HAS_SESSION = """SELECT 1 FROM pg_stat_get_activity(CAST(:pid AS int))
@@ -44,6 +53,15 @@ class HandlerError(Exception):
         self.index: int | None = None  # of the item, if the caller knows it
 
 
+class Session(NamedTuple):
+    """Identifies an open transaction in PostgreSQL."""
+
+    pid: int
+    server_started: str
+    began: str
+    lock_timeout: str  # the connection's own
+
+
 class Link(ABC):
     """Used by one thread at a time. It keeps no state in a PostgreSQL session, which a pooler may share."""
 
@@ -52,16 +70,24 @@ class Link(ABC):
         self._raw = raw  # the driver's connection
         self._loop = loop
         self._watchdog: Watchdog | None = None
-        self._session: dict[str, object] | None = None  # of the open transaction
+        self._session: Session | None = None
+        self._limits_lock_waits = False  # in the open transaction
         self._is_active = False  # inside `transaction` or `begin`
         self._has_called = False  # a handler has run in the open transaction
         self._is_borrowed = False
         self._was_notified = False  # during a statement, perhaps of a commit that it did not see
 
-    def watch(self, connect: Callable[[], Link]) -> None:
-        """Makes calls fail if the server vanishes. Only for a connection of PostgreSQL that is not borrowed."""
-        self._connect = connect
+    def watch(self, connect: Callable[[], Link], abandoned: list[Session]) -> None:
+        """Makes calls fail if the server vanishes. Only for a connection of PostgreSQL that is not borrowed.
+
+        abandoned: the transactions of the database's links that have failed in this way, which this one ends.
+        """
+        self._connect, self._abandoned = connect, abandoned
         self._watchdog = Watchdog(self._fileno())
+        for session in abandoned.copy():
+            self.execute(_END_TRANSACTION, pid=session.pid, began=session.began)
+            with suppress(ValueError):  # another thread has ended it too
+                abandoned.remove(session)
 
     def borrow(self) -> None:
         """Declares that the connection is the application's, so `close` leaves it open."""
@@ -104,6 +130,7 @@ class Link(ABC):
     @contextmanager
     def savepoint(self) -> Iterator[None]:
         """Inside `begin`: undoes the block's calls if it raises `HandlerError`. Later calls need a savepoint too."""
+        self._restore_lock_timeout()
         self.execute("SAVEPOINT eventlog_call")
         try:
             with self._handing_over() as self._handle:  # a new session, which keeps no undone objects
@@ -128,6 +155,7 @@ class Link(ABC):
         self, handler: Callable[..., object], *arguments: object, span: AbstractContextManager[object] | None = None
     ) -> None:
         """Calls a handler, which may be `async def`, with the transaction of `begin` and the arguments."""
+        self._restore_lock_timeout()
         self._has_called = True
         with self._watching(may_idle=True), self._blaming_handlers(), span or nullcontext():
             self._call(handler, arguments)
@@ -148,7 +176,7 @@ class Link(ABC):
         kind = kind_of(self._raw)
         with self.transaction():
             own = self._raw.get_server_pid() if kind == "asyncpg" else self._raw.info.backend_pid
-            if self._session is None or self._session["pid"] != own:
+            if self._session is None or self._session.pid != own:
                 return False
             if kind == "asyncpg":
                 with self._watching():
@@ -225,8 +253,9 @@ class Link(ABC):
             try:
                 if self.dialect == "postgres":
                     self.execute(first_in_postgres)
-                    pid, started, *_ = self.execute(_START)[0]
-                    self._session = {"pid": pid, "started": started}
+                    self._limits_lock_waits = self._watchdog is not None
+                    limit = f", set_config('lock_timeout', '{_LOCK_TIMEOUT}', true)" if self._limits_lock_waits else ""
+                    self._session = Session(*self.execute(_START + limit)[0][:4])
                 yield
             except BaseException as error:
                 with self._watching():
@@ -235,7 +264,14 @@ class Link(ABC):
             with self._watching(may_idle=True), self._blaming_handlers() if self._has_called else nullcontext():
                 transaction.__exit__(None, None, None)
         finally:
+            if self._session is not None and self._watchdog is not None and self._watchdog.has_fired:
+                self._abandoned.append(self._session)
             self._session, self._is_active, self._has_called = None, False, False
+
+    def _restore_lock_timeout(self) -> None:
+        if self._limits_lock_waits and self._session is not None:
+            self._limits_lock_waits = False
+            self.execute(_SET_LOCK_TIMEOUT, timeout=self._session.lock_timeout)
 
     @contextmanager
     def _guarded(self) -> Iterator[None]:
@@ -276,9 +312,9 @@ class Link(ABC):
         session = self._session
         return self._watchdog.watching(None if session is None else partial(self._has_session, session, may_idle))
 
-    def _has_session(self, session: dict[str, object], may_idle: bool) -> bool:
+    def _has_session(self, session: Session, may_idle: bool) -> bool:
         with closing(self._connect()) as other:
-            return bool(other.execute(_HAS_SESSION, may_idle=may_idle, **session))
+            return bool(other.execute(_HAS_SESSION, may_idle=may_idle, pid=session.pid, started=session.server_started))
 
     def _fileno(self) -> int:
         if kind_of(self._raw) == "asyncpg":  # it has no public way

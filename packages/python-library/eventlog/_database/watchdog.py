@@ -42,7 +42,7 @@ class Watchdog:
     def __init__(self, fd: int) -> None:
         self._socket = socket.socket(fileno=socket.dup(fd))
         self._call: tuple[float, Callable[[], bool] | None] | None = None  # its start, and how to check its session
-        self._has_fired = False
+        self.has_fired = False
         self._closed = threading.Event()
         threading.Thread(target=self._run, name="eventlog-watchdog", daemon=True).start()
 
@@ -53,7 +53,7 @@ class Watchdog:
         try:
             yield
         except Exception as error:
-            if self._has_fired and outer is None:
+            if self.has_fired and outer is None:
                 raise Error("PostgreSQL has stopped responding on this connection", "TIMED_OUT") from error
             raise
         finally:
@@ -66,7 +66,7 @@ class Watchdog:
     def _run(self) -> None:
         while not self._closed.wait(_CHECK_SECONDS):
             if (call := self._call) is not None and _is_hopeless(*call) and self._call is call:
-                self._has_fired = True
+                self.has_fired = True
                 with suppress(OSError):
                     self._socket.shutdown(socket.SHUT_RDWR)
 
