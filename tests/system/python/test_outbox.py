@@ -16,6 +16,7 @@ import pytest
 
 import eventlog
 from databases import Database, new_postgres, new_sqlite
+from eventlog._connect import supervisor
 from processes import LONG, Processes, eventually, raises
 
 
@@ -47,6 +48,20 @@ def test_only_committed_events_reach_the_log(log: eventlog.Log, database: Databa
     assert deletion.is_delete and deletion.headers == {"id": b"own"}
     assert not plain.has_key and plain.headers == {"n": b"5", "none": b"", "id": plain.headers["id"]}
     assert first.headers["id"] != plain.headers["id"]
+
+
+def test_a_second_database_needs_its_own_name(
+    log: eventlog.Log, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(supervisor, "_STANDBY_CHECK_SECONDS", 0.01)
+    shop, stock = new_sqlite(tmp_path / "shop.db"), new_sqlite(tmp_path / "stock.db")
+    with log.outbox(shop) as first:
+        with shop.transaction() as connection:
+            first.append(connection, "orders", "lamp")
+        first.catch_up(LONG)
+        with log.outbox(shop) as standby, log.outbox(stock) as second:
+            eventually(lambda: "its own name=" in str(second.error))
+            assert standby.error is None
 
 
 def test_invalid_arguments_leave_the_transaction_usable(database: Database) -> None:

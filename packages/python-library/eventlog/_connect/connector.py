@@ -59,7 +59,7 @@ class Background(ABC):
     def error(self) -> Exception | None:
         """Why it is retrying or has stopped, or None. In other processes, this is the `Error` of `Log.health`."""
         runner = self._runners.peek()
-        if runner is not None and not runner.supervisor.is_standby:
+        if runner is not None and (runner.supervisor.error is not None or not runner.supervisor.is_standby):
             return runner.supervisor.error
         with suppress(Error):  # the log is closed
             if (health := read_health(self._log).get(self._name)) is not None and health.is_stuck:

@@ -87,6 +87,9 @@ class InboxSink:
         dues = [retry.due for retry in self._retries.values() if retry.due is not None]
         wait([wake, self._reader.fileno()], min([monotonic() + 1, *dues]))
 
+    def check_standby(self) -> None:
+        pass  # the application has chosen the name
+
     def close(self) -> None:
         self._opened.close()
 

@@ -29,6 +29,7 @@ class Relay:
         self._opened = ExitStack()
         self._topics: dict[str, _core.Topic] = {}
         self._indexed: set[str] = set()
+        self._is_table_relayed = False
 
     def open(self, member: _core.Member) -> None:
         self._member = member
@@ -47,6 +48,18 @@ class Relay:
 
     def wait(self, wake: int) -> None:
         self._reader.wait(wake)
+
+    def check_standby(self) -> None:
+        if self._is_table_relayed or not stored_position(self._log, self._name):
+            return
+        with closing(self._driver.connect()) as link:
+            self._is_table_relayed = self._table.last_id(link, relays=True) is not None
+        if not self._is_table_relayed:
+            raise Error(
+                f"the running relay {self._name} has not claimed this database's table, so its rows are not relayed. "
+                "Each database needs an outbox with its own name=",
+                "GROUP_ACTIVE",
+            )
 
     def close(self) -> None:
         self._topics.clear()  # one may have been deleted

@@ -6,10 +6,12 @@ from typing import NamedTuple, Protocol
 
 from eventlog import _core
 from eventlog._base.errors import Closed, Error, logger
+from eventlog._base.waiting import monotonic
 from eventlog._database.link import FatalError
 from eventlog._topics.log_state import LogState
 
 _STANDBY_SECONDS = 0.1
+_STANDBY_CHECK_SECONDS = 5.0
 _FIRST_BACKOFF_SECONDS = 0.05
 _LAST_BACKOFF_SECONDS = 10.0
 
@@ -47,6 +49,9 @@ class Transfer(Protocol):
     def wait(self, wake: int) -> None:
         """Returns when there may be more to move, when `wake` is readable, or after a short time."""
 
+    def check_standby(self) -> None:
+        """Called repeatedly while another runner has the name. Raises if that one cannot be doing this one's work."""
+
     def close(self) -> None: ...
 
 
@@ -64,6 +69,7 @@ class Supervisor:
         self._is_open = False
         self._is_halted = False
         self._backoff = 0.0
+        self._next_check = 0.0
 
     def try_step(self, wake: int) -> float:
         """Moves a batch, or waits for one. Returns how long to pause."""
@@ -105,7 +111,8 @@ class Supervisor:
             self.leave()
         if self._member is None:
             self._member = _core.Member(self._log.native, self._name)
-            self.is_standby = False
+            if self.is_standby:
+                self.error, self.is_standby = None, False
             self._set_error(self.error)  # so that it is listed even if its first batch never ends
         if adopts := self._member.is_adopting():
             self.disconnect()
@@ -130,7 +137,7 @@ class Supervisor:
             return 0
         if reason == "GROUP_ACTIVE" and not (self._member is not None and self._member.is_member()):
             self.leave()
-            self.error, self.is_standby = None, True
+            self._stand_by()
             return _STANDBY_SECONDS
         if _is_waiting_for_topic(error):
             self._set_error(error)
@@ -143,6 +150,17 @@ class Supervisor:
         if isinstance(error, StandAside):
             self.leave()
         return self._backoff
+
+    def _stand_by(self) -> None:
+        if not self.is_standby:
+            self.error, self.is_standby, self._next_check = None, True, monotonic() + _STANDBY_CHECK_SECONDS
+        if monotonic() >= self._next_check:
+            try:
+                self._transfer.check_standby()
+                self.error = None
+            except Exception as error:
+                self._set_error(error)
+            self._next_check = monotonic() + _STANDBY_CHECK_SECONDS
 
     def _set_error(self, error: Exception | None) -> None:
         if error is not None and str(error) != str(self.error) and not _is_waiting_for_topic(error):
