@@ -1,7 +1,7 @@
 # Tests of the documentation: the reference builds, code blocks compile, and the tutorial works.
 get_target_property(absl_includes absl::status INTERFACE_INCLUDE_DIRECTORIES)
 set(flags -std=c++20 -Wall -Wextra -Wpedantic -Wconversion -Wold-style-cast -Werror
-    -Wno-unused-parameter -Wno-unused-variable -Wno-missing-field-initializers
+    -Wno-cpp -Wno-unused-parameter -Wno-unused-variable -Wno-missing-field-initializers
     -I${PROJECT_SOURCE_DIR}/include)
 foreach(directory IN LISTS absl_includes)
   if(directory AND NOT directory STREQUAL "/usr/include")

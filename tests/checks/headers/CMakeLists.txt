@@ -6,6 +6,7 @@ find_program(EVENTLOG_GCC g++)
 find_program(EVENTLOG_CLANG NAMES clang++-14 clang++)
 get_target_property(absl_includes absl::status INTERFACE_INCLUDE_DIRECTORIES)
 set(strict -std=c++20 -Wall -Wextra -Wpedantic -Wconversion -Wold-style-cast -Wshadow -Werror
+    -Wno-cpp  # Debian's Abseil includes <ciso646>
     -I${PROJECT_SOURCE_DIR}/include)
 foreach(directory IN LISTS absl_includes)
   if(directory AND NOT directory STREQUAL "/usr/include")

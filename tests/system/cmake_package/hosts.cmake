@@ -27,7 +27,7 @@ function(eventlog_host name)
   endif()
 endfunction()
 
-set(warnings "-Wall -Wextra -Weffc++ -Wpadded -Wundef -Wsign-conversion -Wswitch-default -Werror")
+set(warnings "-Wall -Wextra -Weffc++ -Wpadded -Wundef -Wsign-conversion -Wswitch-default -Werror -Wno-cpp")
 set(unusual "-fno-exceptions -fno-rtti -ffast-math -funsigned-char -fshort-enums")
 
 # --- installed

@@ -162,7 +162,7 @@ def test_a_unique_job_can_enqueue_its_successor_in_the_write_that_finishes_it(lo
 
     first = poll.options(unique="feed").put()
     jobs.run()
-    second = poll.options(unique="feed", unique_until="end").put()
+    second = poll.options(unique="feed").put()
     assert (first.state, second.state, jobs.counts()) == ("done", "delayed", (1, 0, 0))
 
 

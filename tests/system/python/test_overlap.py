@@ -33,7 +33,7 @@ def test_a_request_during_a_run_starts_afterwards(log: Log) -> None:
             time.sleep(0.1)  # in which the idle thread receives the new job
         steps.append("end")
 
-    unique = index.options(unique="row")
+    unique = index.options(unique="row", unique_until="start")
     later = index.options(unique="row", delay=3600).put()
     refs.append(unique.put())
     assert unique.put() == refs[0] != later
@@ -51,9 +51,9 @@ def test_random_histories_keep_one_running_and_one_waiting(noon: Log, seed: int)
     for step in range(1, 300):
         action = rng.choice(["put", "put", "take", "take", "done", "retry", "reject", "advance", "later", "redrive"])
         if action == "put":
-            task.options(unique="row").put()
+            task.options(unique="row", unique_until="start" if seed % 2 else None).put()
             requested = step
-        elif action == "later" and seed % 2:
+        elif action == "later":
             task.options(unique="row", delay=rng.choice([5, 50])).put()
         elif action == "take" and (job := jobs.take()) is not None:
             held.append(job)

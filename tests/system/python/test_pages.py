@@ -86,7 +86,7 @@ def read(name: str) -> str:
     return (ROOT / name).read_text("utf-8")
 
 
-@pytest.mark.parametrize(("name", "commands"), [("tutorial", 11), ("jobs", 10), ("outbox", 5), ("event-store", 4)])
+@pytest.mark.parametrize(("name", "commands"), [("tutorial", 11), ("jobs", 10), ("outbox", 6), ("event-store", 4)])
 def test_a_page_works_as_printed(tmp_path: Path, processes: Processes, name: str, commands: int) -> None:
     assert Terminal(processes, tmp_path).follow(read(f"docs/python/{name}.md")) == commands
 

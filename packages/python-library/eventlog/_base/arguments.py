@@ -14,7 +14,7 @@ type Value = Bytes | _core.Delete
 type Headers = Mapping[str, Bytes] | Iterable[tuple[str, Bytes]]
 type Place = Literal["start", "end"] | datetime | int
 """Where to start or stop: a time, an offset, or a negative number of records before the end."""
-type Durability = Literal["disk", "process"]
+Durability = Literal["disk", "process"]
 
 _MAX_INT64 = 2**63 - 1
 

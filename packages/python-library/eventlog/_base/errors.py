@@ -6,7 +6,7 @@ from typing import Literal, cast, get_args
 
 logger = logging.getLogger("eventlog")
 
-type Reason = Literal[
+Reason = Literal[
     "INVALID_OPTION", "INVALID_TOPIC_NAME", "RECORD_TOO_LARGE", "WRONG_LOG",
     "UNKNOWN_TOPIC", "UNKNOWN_PARTITION", "UNKNOWN_GROUP", "UNKNOWN_JOB", "TOPIC_EXISTS", "DIRECTORY_NOT_FOUND",
     "BELOW_LOG_START", "BEYOND_HIGH_WATERMARK", "LOG_TRUNCATED",
@@ -94,7 +94,7 @@ def from_library(name: str, message: str, offset: int | None) -> Exception:
     if name == "CONFIG_MISMATCH" and "event store" not in message:
         message = f"the topic exists with different options; use Log.alter_topic to change them: {message}"
     kind = {"CONFLICT": Conflict, "CLOSED": Closed}.get(name, Error)
-    return kind(message, cast(Reason, name) if name in get_args(Reason.__value__) else "UNKNOWN", offset)
+    return kind(message, cast(Reason, name) if name in get_args(Reason) else "UNKNOWN", offset)
 
 
 def closed(what: str) -> Closed:

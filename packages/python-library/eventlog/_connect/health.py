@@ -54,4 +54,4 @@ def read_health(log: LogState) -> dict[str, Health]:
 
 
 def _to_error(message: str, reason: str) -> Error:
-    return Error(in_python(message), cast(Reason, reason) if reason in get_args(Reason.__value__) else "UNKNOWN")
+    return Error(in_python(message), cast(Reason, reason) if reason in get_args(Reason) else "UNKNOWN")

@@ -163,7 +163,10 @@ class Supervisor:
             self._next_check = monotonic() + _STANDBY_CHECK_SECONDS
 
     def _set_error(self, error: Exception | None) -> None:
-        if error is not None and str(error) != str(self.error) and not _is_waiting_for_topic(error):
+        is_new = error is not None and str(error) != str(self.error)
+        if is_new and isinstance(error, StandAside):
+            logger.warning("%s stands by: %s", self._name, error)
+        elif is_new and error is not None and not _is_waiting_for_topic(error):
             logger.error(
                 "%s has %s", self._name, "stopped" if self._is_halted else "failed, and retries", exc_info=error
             )

@@ -1,8 +1,10 @@
 """The driver for an engine or a session factory of SQLAlchemy, synchronous or not."""
 
+import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
+from importlib import import_module
 from typing import Any
 
 from sqlalchemy import Connection, StaticPool
@@ -24,6 +26,9 @@ class SqlalchemyDriver(Driver):
         if engine.dialect.driver not in _DRIVERS:
             raise ValueError(f"the engine must use one of the drivers {', '.join(_DRIVERS)}, not {engine.url!r}")
         self.dialect = DIALECTS[engine.dialect.name]
+        if engine.dialect.is_async and not sys._is_gil_enabled():  # noqa: SLF001
+            # Without the GIL, greenlet's search for leaks crashes after a thread exits, as our connecting threads do.
+            import_module("greenlet").enable_optional_cleanup(False)
         self._engine = engine
         self._new_session = new_session
         self._shared = None

@@ -24,7 +24,7 @@ class Call(NamedTuple):
     when: float | datetime
     is_tracked: bool = False
     unique: str | None = None
-    is_unique_while_running: bool = False
+    unique_until: str | None = None
     own_headers: Mapping[str, Bytes] | None = None
 
     def headers(self) -> dict[str, Bytes]:

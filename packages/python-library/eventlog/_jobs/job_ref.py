@@ -19,7 +19,7 @@ from eventlog._jobs.signature import Signature
 from eventlog._topics.consumer import Consumer
 from eventlog._topics.topic import record_at
 
-type JobState = Literal["delayed", "waiting", "running", "done", "dead", "cancelled", "finished"]
+JobState = Literal["delayed", "waiting", "running", "done", "dead", "cancelled", "finished"]
 """A job is "finished" if it is never delivered again and has no stored outcome, as after a plain `put`."""
 
 UNFINISHED = ("delayed", "waiting", "running")

@@ -66,7 +66,7 @@ class Task[**P, R]:
         at: datetime | None = None,
         delay: Duration | None = None,
         unique: str | None = None,
-        unique_until: Literal["end", "start"] = "start",
+        unique_until: Literal["end", "start"] | None = None,
         headers: Mapping[str, Bytes] | None = None,
     ) -> TrackedTask[P, T]: ...
     @overload
@@ -76,7 +76,7 @@ class Task[**P, R]:
         at: datetime | None = None,
         delay: Duration | None = None,
         unique: str | None = None,
-        unique_until: Literal["end", "start"] = "start",
+        unique_until: Literal["end", "start"] | None = None,
         headers: Mapping[str, Bytes] | None = None,
     ) -> TrackedTask[P, R]: ...
     def options(
@@ -85,27 +85,26 @@ class Task[**P, R]:
         at: datetime | None = None,
         delay: Duration | None = None,
         unique: str | None = None,
-        unique_until: Literal["end", "start"] = "start",
+        unique_until: Literal["end", "start"] | None = None,
         headers: Mapping[str, Bytes] | None = None,
     ) -> TrackedTask[P, Any]:
         """Returns a variant of the task whose `put` returns a `JobRef`, and whose jobs store their results.
 
         at, delay: when the job becomes due. unique: jobs of this task with the same string run one at a time. While one
-        waits to start or to be retried, `put` returns it instead of storing another, unless it is scheduled for a later
-        time. unique_until: with "end", `put` returns any unfinished one, even if it is running. headers: for
-        `Job.headers`, such as a request's ID.
+        waits to start or to be retried, `put` returns it instead of storing another. unique_until: with "end", so does
+        a running one; with "start", one that is scheduled for a later time does not. headers: for `Job.headers`, such
+        as a request's ID.
         """
         if at is not None and delay is not None:
             raise ValueError("at cannot be combined with delay")
         if unique is not None and not isinstance(unique, str):
             raise TypeError(f"unique must be a str, not {type(unique).__name__}")
-        check_choice(unique_until, "unique_until", "end", "start")
+        check_choice(unique_until, "unique_until", "end", "start", None)
         when = to_due_time(at) if at is not None else self._when if delay is None else to_delay(delay)
         own = None if headers is None else _check_headers(headers)
-        until_end = unique_until == "end"
         return TrackedTask(
             lambda args, kwargs: Call(
-                self._queue, self._definition, self._encode(args, kwargs), when, True, unique, until_end, own
+                self._queue, self._definition, self._encode(args, kwargs), when, True, unique, unique_until, own
             )
         )
 

@@ -64,13 +64,13 @@ class TrackedJob:
         ending = {job.id for job in finishing if claim_of(job).outcomes.group == group}
         jobs = [each for each in same.unfinished if call.task.accepts(each.record.headers.get(MODULE_HEADER))]
         jobs = [each for each in jobs if each.job.id not in ending]
-        if not call.is_unique_while_running:
+        if call.unique_until == "start":
             due = self._queue.due(call.when)
             millis = max(self._queue.log.native.now_millis(), 0 if due is None else to_millis(due))
             jobs = [each for each in jobs if not each.is_scheduled_after(millis)]
-            # Of two running jobs, the newer is about to be given back. A retry counts, so that no jobs accumulate.
-            if len(jobs) == 1 and jobs[0].job.state == "running":
-                return None
+        # Of two running jobs, the newer is about to be given back. A retry counts, so that no jobs accumulate.
+        if call.unique_until != "end" and len(jobs) == 1 and jobs[0].job.state == "running":
+            return None
         return jobs[-1] if jobs else None
 
     def _read(self, key: str) -> SameKey:
