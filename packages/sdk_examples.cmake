@@ -1,6 +1,7 @@
 # Builds the examples that need nothing but the SDK. In the SDK's directory:
 #   cmake -S examples -B build -DCMAKE_PREFIX_PATH=$PWD && cmake --build build --target quickstart
 cmake_minimum_required(VERSION 3.25...4.4)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 project(eventlog_examples LANGUAGES CXX)
 find_package(eventlog REQUIRED)
 

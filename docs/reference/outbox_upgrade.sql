@@ -72,5 +72,6 @@ REVOKE ALL ON FUNCTION <schema>.eventlog_outbox_number FROM PUBLIC;
 DROP TRIGGER IF EXISTS number_at_commit ON <schema>.eventlog_outbox;
 CREATE CONSTRAINT TRIGGER number_at_commit AFTER INSERT ON <schema>.eventlog_outbox
   DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION <schema>.eventlog_outbox_number();
-END $outbox$ $sql$, '<setting>', regexp_replace(home, '[^a-z0-9_]', '_', 'g')), '<schema>', home);
+END $outbox$ $sql$,
+  '<setting>', regexp_replace(home, '[^a-z0-9_]', '_', 'g')), '<schema>', home);
 END $schema$;

@@ -1,6 +1,7 @@
 # Builds the test broker as one WebAssembly file. ./build runs this; src/components/wasm has the
 # code.
 cmake_minimum_required(VERSION 3.25...4.4)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 project(eventlog_wasm LANGUAGES C CXX)
 set(CMAKE_CXX_STANDARD 23)
 file(REAL_PATH ${PROJECT_SOURCE_DIR}/../.. root)

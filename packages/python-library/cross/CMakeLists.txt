@@ -1,6 +1,7 @@
 # Builds the module of the wheel for musl, macOS or Windows. It needs only the libraries of its
 # system. `./dev release` fetches the dependencies, and passes their folder as TOOLS.
 cmake_minimum_required(VERSION 3.25...4.4)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 project(eventlog_cross LANGUAGES C CXX)
 add_compile_options(-O2 -DNDEBUG -fvisibility=hidden -ffunction-sections -fdata-sections)
 add_link_options(-s)

@@ -1,6 +1,7 @@
 # The project that `pip install` builds through scikit-build-core (see pyproject.toml): the module
 # for one Python, linked with this machine's libraries. It compiles no other part of eventlog.
 cmake_minimum_required(VERSION 3.25...4.4)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 project(eventlog_from_source LANGUAGES NONE)
 if(NOT CMAKE_SYSTEM_NAME MATCHES "^(Linux|Darwin|Windows)$")
   message(FATAL_ERROR "eventlog-db supports Linux, macOS and Windows, not ${CMAKE_SYSTEM_NAME}")

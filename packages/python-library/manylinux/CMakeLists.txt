@@ -2,6 +2,7 @@
 # and libgcc_s. The `build` script in this folder fetches the dependencies, and passes their folder
 # as TOOLS.
 cmake_minimum_required(VERSION 3.25...4.4)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 project(eventlog_manylinux LANGUAGES C CXX)
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)

@@ -95,11 +95,11 @@ target_link_libraries(eventlog_static PRIVATE
 target_link_options(eventlog_static PRIVATE -static-pie -s -Wl,--gc-sections,--no-warnings)
 
 # The CLI with connectors for `./dev release`. It links only those libraries statically whose ABI
-# differs between the releases of Debian and Ubuntu.
+# differs between the releases of Debian and Ubuntu, and the compiler's, which may be newer.
 add_executable(eventlog_full EXCLUDE_FROM_ALL $<TARGET_OBJECTS:eventlog_tool>)
 set_target_properties(eventlog_full PROPERTIES
   CXX_LINKER_LAUNCHER
     "${PROJECT_SOURCE_DIR}/cmake/link_statically.sh;only=absl,re2;curl="
   OUTPUT_NAME eventlog-full RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/static)
 target_link_libraries(eventlog_full PRIVATE ${libraries})
-target_link_options(eventlog_full PRIVATE -s -Wl,--gc-sections)
+target_link_options(eventlog_full PRIVATE -s -static-libstdc++ -static-libgcc -Wl,--gc-sections)

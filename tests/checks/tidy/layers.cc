@@ -44,7 +44,7 @@ constexpr Layer kLayers[] = {
     {"curl", 9, ""},
     {"coordination", 10, "base curl"},
     {"connect", 10, "base format catalog group engine client supervisor"},
-    {"connect/postgres", 11, "base io text"},
+    {"connect/postgres", 11, "base io connect text"},
     {"connect/mysql", 11, "base io format group text"},
     {"connect/sqlite", 11, "base io os/posix connect text"},
     {"connect/http", 11, "base curl format io text"},

@@ -142,7 +142,8 @@ END IF;
 EXECUTE replace(replace($sql$DO $outbox$
 DECLARE old name;
 BEGIN
-STATEMENTSEND $outbox$ $sql$, '<setting>', regexp_replace(home, '[^a-z0-9_]', '_', 'g')), '<schema>', home);
+STATEMENTSEND $outbox$ $sql$,
+  '<setting>', regexp_replace(home, '[^a-z0-9_]', '_', 'g')), '<schema>', home);
 END $schema$;
 )";
 

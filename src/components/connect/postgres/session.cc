@@ -32,7 +32,8 @@ constexpr char kFindStatement[] = R"(
 SELECT pid::text FROM pg_stat_activity
 WHERE usename = session_user AND $2 IN ('', pid::text)
   AND (state = 'disabled' OR query = '<insufficient privilege>' OR
-       (starts_with(query, $1) AND state = 'active' AND wait_event_type IS DISTINCT FROM 'Client')))";
+       (starts_with(query, $1) AND state = 'active' AND
+        wait_event_type IS DISTINCT FROM 'Client')))";
 
 constexpr char kFindProcess[] = "SELECT pg_backend_pid()::text";
 
