@@ -103,7 +103,7 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
                           ConsumerRecords* to);
   absl::Status TakeFrom(ShareSource* source, const ShareWorker& worker, const LogMoment& now,
                         ShareBudget* room, ConsumerRecords* to);
-  absl::Status TakeFromOwner(ConsumerRecords* to);
+  absl::Status TakeFromOwner(ConsumerRecords* to) EVENTLOG_LOCKS(sources_mutex_);
   // Reports the open transactions that hide jobs from an empty poll.
   void NoteHeldBack(const Sources& sources, ConsumerRecords* records);
   absl::Status AddJobs(absl::Span<const GuestJob> jobs, ConsumerRecords* to);

@@ -60,6 +60,7 @@ struct MemberOf;
 template <typename C, typename M, M C::*kPointer>
 struct MemberOf<kPointer> {
   using Class = C;
+  // NOLINTNEXTLINE(bugprone-sizeof-expression): 1 unless the member is an array
   static constexpr std::size_t kElements = sizeof(M) / sizeof(std::remove_all_extents_t<M>);
 };
 
@@ -111,11 +112,11 @@ constexpr std::size_t CountBindings() {
   if constexpr (!std::is_class_v<T> || !std::is_aggregate_v<T> ||
                 !std::is_default_constructible_v<T> || requires { std::tuple_size<T>::value; }) {
     return 0;
-  } else if constexpr (requires { T{AnyBase<0, T>()}; }) {
-    return 0;
-  } else {
+  } else if constexpr (!requires { T{AnyBase<0, T>()}; }) {
     constexpr std::size_t kCount = CountElements<T>(std::index_sequence<>());
     return HasExactly<T>(std::make_index_sequence<kCount>()) ? kCount : 0;
+  } else {
+    return 0;
   }
 }
 

@@ -63,7 +63,7 @@ class ProjectionRunner final : private internal::Supervised {
   ProjectionRunner(const ProjectionRunner&) = delete;
   ProjectionRunner& operator=(const ProjectionRunner&) = delete;
 
-  absl::Status Start() {
+  absl::Status Start() EVENTLOG_LOCKS(mutex_) {
     if (!options_.name.empty()) {
       EVENTLOG_RETURN_IF_ERROR(coordinator_.CheckName());
       if (options_.standby) EVENTLOG_RETURN_IF_ERROR(coordinator_.Announce());
@@ -107,7 +107,7 @@ class ProjectionRunner final : private internal::Supervised {
 
  private:
   // An updater that has failed keeps the name until the retry replaces it.
-  absl::Status Join(internal::StepResult* result) override {
+  absl::Status Join(internal::StepResult* result) override EVENTLOG_LOCKS(mutex_) {
     if (updater_ != nullptr && !has_failed_) return absl::OkStatus();
     SetUpdater(nullptr);
     auto updater = std::make_unique<ViewUpdater>(store_, options_,
@@ -122,7 +122,8 @@ class ProjectionRunner final : private internal::Supervised {
 
   bool HoldsName() override { return updater_ != nullptr && updater_->HoldsName(); }
 
-  absl::Status Step(const internal::StepRequest& request, internal::StepResult* result) override {
+  absl::Status Step(const internal::StepRequest& request, internal::StepResult* result) override
+      EVENTLOG_LOCKS(mutex_) {
     const bool is_manual = store_->clock()->IsManual();  // a wait would advance that clock
     ViewUpdater::Progress progress;
     const absl::Status status =
@@ -160,7 +161,7 @@ class ProjectionRunner final : private internal::Supervised {
            (IsLostHistory(error) && options_.reset != nullptr);
   }
 
-  absl::Status Leave() override {
+  absl::Status Leave() override EVENTLOG_LOCKS(mutex_) {
     SetUpdater(nullptr);
     return absl::OkStatus();
   }

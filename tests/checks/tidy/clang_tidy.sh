@@ -36,7 +36,9 @@ if [ -n "$hash" ] && [ -e "$passed/$hash" ]; then
   touch "$passed/$hash"
   exit
 fi
-clang-tidy-14 --quiet --load="$build/plugin/libskip_system_headers.so" -p "$build" "$@"
+# Python.h does not detect the atomic builtins under clang-tidy 14.
+clang-tidy-14 --quiet --load="$build/plugin/libskip_system_headers.so" -p "$build" \
+  --extra-arg=-D_Py_USE_GCC_BUILTIN_ATOMICS "$@"
 # A file may have changed while it was read.
 if [ -n "$hash" ] && [ "$(hash_of_all "$@" 2>/dev/null)" = "$hash" ]; then
   mkdir -p "$passed"

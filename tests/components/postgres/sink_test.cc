@@ -103,6 +103,20 @@ TEST_CASE("the PostgreSQL sink resumes at the offsets in the database, also afte
   CHECK(server.RunSql("SELECT celsius FROM newest ORDER BY sensor") == "99 93 94 95 96 97 98");
 }
 
+TEST_CASE("the PostgreSQL sink skips records that another sink of its name has stored") {
+  const PostgresServer server;
+  Readings readings;
+  server.RunSql(kTables);
+  readings.Add("first", 1);
+  Connector sink = Store(readings.log, server);
+  CatchUp(sink);
+  server.RunSql("UPDATE eventlog_offsets SET next_offset = 2");
+  readings.Add("stored elsewhere", 2);
+  readings.Add("third", 3);
+  CatchUp(sink);
+  CHECK(server.RunSql("SELECT sensor FROM reading ORDER BY celsius") == "first third");
+}
+
 TEST_CASE("records that PostgreSQL rejects go to the dead-letter topic if one is configured") {
   const PostgresServer server;
   Readings readings;
