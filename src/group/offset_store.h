@@ -52,15 +52,16 @@ class OffsetStore {
 
   // The group's committed offsets, sorted by topic and partition. Empty for a group that never
   // committed.
-  std::vector<TopicPartitionOffset> Committed(std::string_view group) const;
+  std::vector<TopicPartitionOffset> Committed(std::string_view group) const EVENTLOG_LOCKS(mutex_);
   std::optional<OffsetCommitValue> Committed(const OffsetCommitKey& key) const;
-  std::vector<std::string> Groups() const;
+  std::vector<std::string> Groups() const EVENTLOG_LOCKS(mutex_);
   // Returns the groups that have committed an offset in the partition.
-  std::vector<CommittedOffset> CommittedIn(std::string_view topic, int32_t partition) const;
+  std::vector<CommittedOffset> CommittedIn(std::string_view topic, int32_t partition) const
+      EVENTLOG_LOCKS(mutex_);
 
   // Return notes (see offset_commit.h), which the methods above that list offsets or groups omit.
-  std::vector<CommittedOffset> Notes() const;
-  std::vector<TopicPartitionOffset> NotesOf(std::string_view group) const;
+  std::vector<CommittedOffset> Notes() const EVENTLOG_LOCKS(mutex_);
+  std::vector<TopicPartitionOffset> NotesOf(std::string_view group) const EVENTLOG_LOCKS(mutex_);
   // Increases whenever a note may have changed. Never negative.
   int64_t note_changes() const { return note_changes_.load(std::memory_order_acquire); }
 

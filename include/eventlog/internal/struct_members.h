@@ -109,15 +109,14 @@ constexpr bool HasExactly(std::index_sequence<kIndex...> members) {
 // Returns the size of a structured binding of T, or 0 if T is not a plain struct.
 template <typename T>
 constexpr std::size_t CountBindings() {
-  if constexpr (!std::is_class_v<T> || !std::is_aggregate_v<T> ||
-                !std::is_default_constructible_v<T> || requires { std::tuple_size<T>::value; }) {
-    return 0;
-  } else if constexpr (!requires { T{AnyBase<0, T>()}; }) {
-    constexpr std::size_t kCount = CountElements<T>(std::index_sequence<>());
-    return HasExactly<T>(std::make_index_sequence<kCount>()) ? kCount : 0;
-  } else {
-    return 0;
+  if constexpr (std::is_class_v<T> && std::is_aggregate_v<T> &&
+                std::is_default_constructible_v<T> && !requires { std::tuple_size<T>::value; }) {
+    if constexpr (!requires { T{AnyBase<0, T>()}; }) {
+      constexpr std::size_t kCount = CountElements<T>(std::index_sequence<>());
+      return HasExactly<T>(std::make_index_sequence<kCount>()) ? kCount : 0;
+    }
   }
+  return 0;
 }
 
 // Calls `visit` with the members of a plain struct of up to 20 members, and otherwise with none.
