@@ -134,6 +134,7 @@ tidy() {
     # The folders windows/ and the plugin need other headers; `./dev systems layers` checks the former.
     tidy_folders $(find src tests packages/python-library -name '*.cc' -not -path '*/misuse/*' \
       -not -path 'tests/system/cmake_package/*' -not -path '*/windows/*' \
-      -not -path 'tests/checks/tidy/plugin/*' | sort | $select)
+      -not -path 'tests/checks/tidy/plugin/*' -not -path 'tests/system/python/*' | sort | $select)
+    printf '%s\n' tests/system/python/*.cc | $select  # each has a main function
   fi | xargs -r -P "$jobs" -L 1 tests/checks/tidy/clang_tidy.sh build-clang
 }
