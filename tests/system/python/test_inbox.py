@@ -325,7 +325,8 @@ class Proxy:
         self.listener = socket.create_server(f"{folder}/.s.PGSQL.5432", family=socket.AF_UNIX)
         self._pairs: list[tuple[socket.socket, socket.socket]] = []
         self._frozen: set[socket.socket] = set()
-        threading.Thread(target=self._accept, daemon=True).start()
+        self._acceptor = threading.Thread(target=self._accept, daemon=True)
+        self._acceptor.start()
 
     def fail_over(self) -> None:
         for _, server in self._pairs:
@@ -337,6 +338,8 @@ class Proxy:
         self._frozen = {end for pair in self._pairs for end in pair}
 
     def close(self) -> None:
+        self.listener.shutdown(socket.SHUT_RDWR)  # a late connection would never be closed
+        self._acceptor.join()
         for each in [self.listener, *(end for pair in self._pairs for end in pair)]:
             each.close()
 
