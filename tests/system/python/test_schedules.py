@@ -195,6 +195,18 @@ def test_a_clock_that_moves_back_repeats_no_tick(
     assert "paused until 2030-01-01 14:00" in warning and "'report' from the topic jobs.schedules" in warning
 
 
+def test_a_schedule_resumes_after_a_clock_that_was_far_ahead_is_corrected(
+    noon: eventlog.Log, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    now = Ticker._now
+    with monkeypatch.context() as patch:
+        patch.setattr(Ticker, "_now", lambda self: now(self) + 20 * 24 * 3_600_000)
+        run_for(noon, HOUR, start_ticker(noon, every=HOUR, overlap=True))
+    ticker = start_ticker(noon, every=HOUR, overlap=True)
+    run_for(noon, 2 * HOUR, ticker)
+    assert days_and_times(noon) == ["21 13:00", "01 14:00", "01 15:00"]
+
+
 def test_deleting_an_invalid_progress_restarts_the_schedule(noon: eventlog.Log) -> None:
     ticker = start_ticker(noon, every=HOUR)
     noon.topic("jobs.schedules").append("[]", key="report")

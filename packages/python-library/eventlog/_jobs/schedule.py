@@ -15,7 +15,7 @@ class Schedule(ABC):
     def __init__(self, text: str, missed: str) -> None:
         self.text = text
         self.overlaps = False  # whether each tick is an independent job
-        self._missed = missed
+        self.missed = missed
 
     @abstractmethod
     def after(self, time: int) -> int:
@@ -25,13 +25,13 @@ class Schedule(ABC):
         """Returns at most `limit` ticks to enqueue, of those after `handled`, and the new value of `handled`."""
         if (tick := self.after(handled)) > now:
             return [], handled
-        if self._missed == "all":
+        if self.missed == "all":
             ticks = [tick]
             while len(ticks) < limit and (tick := self.after(tick)) <= now:
                 ticks.append(tick)
             return ticks, ticks[-1]
         tick = self._latest(tick, now)
-        return ([] if self._missed == "skip" and now - tick > _SKIP_AFTER_MILLIS else [tick]), tick
+        return ([] if self.missed == "skip" and now - tick > _SKIP_AFTER_MILLIS else [tick]), tick
 
     def _latest(self, tick: int, now: int) -> int:
         """Returns the last tick from `tick` to `now`. Bisects, because a downtime may span millions of ticks."""

@@ -5,7 +5,7 @@ jobs and the new progress, with the version of the progress that it has read. Al
 """
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
 from eventlog import _core
@@ -22,6 +22,7 @@ from eventlog._topics.topic import NEW, native_of, open_topic
 TICK_HEADER = "tick"
 
 _REREAD_MILLIS = 60_000  # a progress that an operator has deleted is noticed after this time
+_CORRECTION_MILLIS = 3 * 3_600_000  # as in Debian's cron, a larger step back corrects a clock that was wrong
 _MAX_WAIT_MILLIS = 1000  # workers wait on the monotonic clock, which does not follow steps of the wall clock
 _MAX_TICKS_PER_WRITE = 1000
 _MAX_BYTES_PER_WRITE = 4 << 20
@@ -41,15 +42,16 @@ class _Progress(NamedTuple):
     """The stored state of a scheduled task, as a JSON object."""
 
     schedule: str  # the text of the writer's schedule
-    handled: int  # no tick up to this time is enqueued again; it never decreases
+    handled: int  # no tick up to this time is enqueued again, unless the clock is corrected
     upcoming: int  # the first tick of that schedule after `handled`
 
 
 class _TaskTicker:
-    def __init__(self, task: ScheduledTask, started: int) -> None:
+    def __init__(self, task: ScheduledTask, clock: Callable[[], int]) -> None:
         self._log = log = task.queue.log
         self._task = task
-        self._started = started
+        self._clock = clock
+        self._started = clock()
         self._progress = open_topic(log, f"{task.queue.name}.schedules", configs={"cleanup.policy": "compact"})
         self._limit = min(_MAX_TICKS_PER_WRITE, max(1, _MAX_BYTES_PER_WRITE // (len(task.value) + 1)))
         self._idle = range(0)  # the times at which there is nothing to do
@@ -76,6 +78,10 @@ class _TaskTicker:
         earlier = None if self._key is None else SameKey(task.queue.outcomes, self._key)
         stored, version = self._read()
         if stored is None:
+            handled = now
+        elif schedule.missed != "all" and stored.handled > self._clock() + _CORRECTION_MILLIS:  # `now` may be old
+            message = "the clock has moved back from %s, so the schedule of %s restarts"
+            logger.warning(message, from_millis(stored.handled), task.name)
             handled = now
         elif stored.schedule == schedule.text:
             handled = stored.handled
@@ -137,8 +143,7 @@ class Ticker:
 
     def __init__(self, log: LogState, entries: Sequence[ScheduledTask]) -> None:
         self._log = log
-        started = self._now()
-        self._tasks = [_TaskTicker(entry, started) for entry in entries]
+        self._tasks = [_TaskTicker(entry, self._now) for entry in entries]
 
     def tick(self) -> float:
         """Enqueues the ticks that are due by the log's clock. Returns the seconds until it must be called again.
