@@ -59,14 +59,16 @@ std::optional<SharePartition::Offer> SharePartition::Next(const LogMoment& now, 
     const int64_t wait_ms = found->second.due_ms;
     Wait(offset, found->second.deliveries, wait_ms == 0 ? kDueNow : now.log_ms + wait_ms);
   }
-  for (const auto& [queue, now_ms] :
-       {std::pair(&retries_, RetryTime(now.log_ms)), std::pair(&delayed_, now.wall_ms)}) {
-    if (queue->empty() || queue->begin()->first > now_ms) continue;
-    const int64_t offset = queue->begin()->second;
-    return Offer{offset, offset + 1, in_flight_.at(offset).deliveries, false, retries_.size()};
-  }
   while (const auto due = delayed_ranges_.TakeDue(now.wall_ms)) {
     untouched_.emplace(due->second, due->first);
+  }
+  const bool has_retry = !retries_.empty() && retries_.begin()->first <= RetryTime(now.log_ms);
+  const bool has_delayed = !delayed_.empty() && delayed_.begin()->first <= now.wall_ms;
+  const bool retries =
+      worker_time_.ChoosesRetry(now.log_ms, has_retry, has_delayed || HasUntouched(end));
+  if (retries || has_delayed) {
+    const int64_t offset = (retries ? retries_ : delayed_).begin()->second;
+    return Offer{offset, offset + 1, in_flight_.at(offset).deliveries, false, retries_.size()};
   }
   if (!HasUntouched(end)) return std::nullopt;
   const auto& [range_end, begin] = *untouched_.begin();
@@ -123,7 +125,10 @@ std::vector<ShareRange> SharePartition::ScheduleLost(const LogMoment& now,
 void SharePartition::Hold(int64_t offset, ShareHolder holder, int32_t deliveries,
                           WorkerProcessId process) {
   Record* const record = Take(offset);
+  const bool is_retry = deliveries > 1 || record->is_postponed;
   *record = {deliveries, Phase::kHeld, record->is_lost, process, holder, 0};
+  record->is_retry = is_retry;
+  worker_time_.NoteHold(is_retry);
   for (auto& [its_process, count] : held_by_) {
     if (its_process != process) continue;
     ++count;
@@ -293,6 +298,7 @@ void SharePartition::Leave(Records::iterator record) {
   const Record& state = record->second;
   if (state.phase == Phase::kWaits) QueueOf(state)->erase({state.due_ms, record->first});
   if (!IsTaken(state)) return;
+  worker_time_.NoteEndOfHold(state.is_retry);
   const auto held = std::find_if(held_by_.begin(), held_by_.end(),
                                  [&](const auto& each) { return each.first == state.process; });
   if (--held->second == 0) held_by_.erase(held);

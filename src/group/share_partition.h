@@ -25,6 +25,7 @@
 #include "format/share_state.h"
 #include "group/delayed_ranges.h"
 #include "group/share_retries.h"
+#include "group/worker_time.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -72,7 +73,8 @@ class SharePartition {
     std::size_t waiting = 0;  // number of records awaiting a retry, including this one
   };
   // Returns the next deliverable records, or nullopt. `end` is the partition's end offset. The
-  // caller reads them in order and reports the outcome with Hold, Delay and Skip.
+  // caller reads them in order and reports the outcome with Hold, Delay and Skip. Lost records come
+  // first. Retries and first attempts share the workers (see WorkerTime).
   std::optional<Offer> Next(const LogMoment& now, int64_t end, ShareScope scope = ShareScope::kAll);
   // Returns a lost record whose backoff has elapsed, or nullopt.
   std::optional<Offer> NextLost(const LogMoment& now) const;
@@ -167,6 +169,7 @@ class SharePartition {
     int64_t due_ms = 0;
     bool is_exempt = false;  // from Exempt until its backoff starts
     bool is_postponed = false;
+    bool is_retry = false;  // while it is held: it was delivered or postponed before
   };
   using Records = std::map<int64_t, Record>;
   using Queue = std::set<std::pair<int64_t, int64_t>>;  // due_ms and offset
@@ -215,6 +218,7 @@ class SharePartition {
   Queue delayed_;
   DelayedRanges delayed_ranges_;
   std::vector<int64_t> dropped_;
+  WorkerTime worker_time_;
   std::vector<std::pair<WorkerProcessId, int64_t>> held_by_;  // positive numbers of held records
 };
 
