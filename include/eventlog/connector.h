@@ -58,6 +58,8 @@ class ConnectorTask {
   [[nodiscard]] virtual absl::Status CheckOptions() const { return absl::OkStatus(); }
   // Returns the HealthReport::kind of an outbox or an inbox. Empty: "source" or "sink".
   [[nodiscard]] virtual std::string_view Kind() const { return {}; }
+  // Returns the HealthReport::table_id of an outbox, once it is known.
+  [[nodiscard]] virtual std::string TableId() const { return {}; }
   // Called before each SourceTask::Start or SinkTask::Open.
   virtual void Initialize(const TaskContext& /*context*/) {}
   // Disconnects and releases exclusive resources such as locks, so that a connector on another

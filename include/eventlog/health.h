@@ -33,7 +33,7 @@ struct HealthReport {
   enum class State {
     kRunning = 0,   // processing records, or waiting for new ones
     kRetrying = 1,  // the last attempt has failed, at least for some records
-    kStopped = 2,   // it has given up, because a retry cannot help
+    kStopped = 2,   // it has given up, or a view waits for a rebuild or another release
     kClosed = 3,    // the application has closed it
     kLost = 4,      // its process has exited, or has lost the log, without closing it
   };
@@ -45,6 +45,8 @@ struct HealthReport {
   std::string error = {};
   std::string reason = {};                  // the error's ErrorReasonName, or empty if it has none
   std::vector<FailingRecord> records = {};  // the cause of the error, if known; 20 are stored
+  // For a relay, the random ID of its table. A standby with another table would never be relayed.
+  std::string table_id = {};
   friend bool operator==(const HealthReport&, const HealthReport&) = default;
 };
 
@@ -56,7 +58,7 @@ struct RunnerHealth {
   // The records that it has not finished. Unset for a source, whose backlog is not in the log.
   std::optional<int64_t> lag = {};
   // Whether it needs attention: it is retrying or has stopped, or records are waiting while no
-  // process runs it. A source that was not closed is assumed to have waiting records.
+  // process runs it. A source is assumed to have waiting records, because the log cannot see them.
   bool is_stuck = false;
 };
 

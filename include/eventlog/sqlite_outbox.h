@@ -7,6 +7,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -40,10 +41,10 @@ struct SqliteOutboxOptions {
   // Whether each record gets the header `id`, unless it has one. The ID is unique, and stays the
   // same in mirrors and after a restore, so receivers can deduplicate by it. Default false.
   bool add_id = false;
-  // Whether the relay deletes the relayed rows itself, for applications that use only INSERT. It
-  // then writes to the database, so other writers need a busy timeout and BEGIN IMMEDIATE. Default
-  // false.
-  bool delete_relayed = false;
+  // Whether the relay deletes the relayed rows itself. It then writes to the database, so other
+  // writers need a busy timeout and BEGIN IMMEDIATE. Not set (default): only if they accumulate,
+  // because the application adds rows with INSERT instead of Append.
+  std::optional<bool> delete_relayed = {};
   // False: this process only appends, and leaves the table to the log of another process. Its
   // connector is closed. Default true.
   bool relay = true;

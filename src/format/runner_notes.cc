@@ -21,6 +21,7 @@ std::string EncodeHealthNote(const HealthNote& note) {
     AppendLe(&bytes, record.offset);
     AppendLe(&bytes, record.tries);
   }
+  if (!note.report.table_id.empty()) AppendString(&bytes, note.report.table_id);
   return bytes;
 }
 
@@ -44,7 +45,9 @@ absl::StatusOr<HealthNote> DecodeHealthNote(std::string_view bytes) {
     record.offset = reader.Read<int64_t>();
     record.tries = reader.Read<int64_t>();
   }
-  if (!reader.ok() || reader.remaining() != 0) {
+  const bool has_table_id = reader.ok() && reader.remaining() != 0;
+  if (has_table_id) note.report.table_id = reader.ReadString();
+  if (!reader.ok() || reader.remaining() != 0 || has_table_id == note.report.table_id.empty()) {
     return Corrupt("health report", "size does not match its length fields");
   }
   return note;

@@ -72,8 +72,10 @@ absl::Duration Supervisor::RunStep() {
   if (!status.ok()) CountTries(&result.failing);
   failing_ = std::move(result.failing);
   // Whoever sees the new state also finds it in the log, and finds a released name free.
-  StoreHealth(now);
-  if (!status.ok() && result.releases_name) work_->Leave().IgnoreError();
+  const bool leaves = !status.ok() && result.releases_name;
+  StoreHealth(leaves && now.state == State::kRetrying ? RunStatus{State::kStopped, now.error}
+                                                      : now);
+  if (leaves) work_->Leave().IgnoreError();
   Enter(now.state, now.error);
   work_->Observe(now);
   stepping_supervisor = outer;
@@ -151,7 +153,8 @@ void Supervisor::CountTries(std::vector<FailingRecord>* failing) const {
 void Supervisor::StoreHealth(const RunStatus& status) {
   if (options_.name.empty() || status.state == State::kStandby || !work_->HoldsName()) return;
   using Stored = HealthReport::State;
-  HealthReport report = {options_.name, options_.kind};
+  HealthReport report = {
+      .name = options_.name, .kind = options_.kind, .table_id = work_->TableId()};
   if (!status.error.ok()) {
     report.state = status.state == State::kStopped ? Stored::kStopped : Stored::kRetrying;
     report.error = ToStd(status.error.message());

@@ -49,7 +49,7 @@ struct StepResult {
   absl::Status trouble = {};  // some records fail, but the others continue without a backoff
   // --- after an error
   bool is_final = false;       // a retry cannot help
-  bool releases_name = false;  // calls Leave, once the error is stored as health
+  bool releases_name = false;  // calls Leave, once the error is stored as that of a stopped runner
   absl::Duration max_backoff = absl::InfiniteDuration();
 };
 
@@ -62,6 +62,8 @@ class Supervised {
   // (kGroupActive): another runner has it.
   virtual absl::Status Join(StepResult* result) = 0;
   virtual bool HoldsName() = 0;
+  // See HealthReport::table_id.
+  virtual std::string TableId() { return {}; }
   // Processes one batch. Before it returns an error, it discards whatever a retry must not use.
   virtual absl::Status Step(const StepRequest& request, StepResult* result) = 0;
   // Called with the outcome of each step, before a CatchUp returns.

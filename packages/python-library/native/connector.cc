@@ -59,22 +59,23 @@ class Member {
   }
 
   void Report(std::string kind, const nb::str& error, std::string reason, bool is_stopped,
-              const std::vector<RecordTuple>& records) {
+              const std::vector<RecordTuple>& records, std::string table_id) {
     using enum HealthReport::State;
     const auto text = nb::cast<nb::bytes>(error.attr("encode")("utf-8", "replace"));
     report_ = {.name = report_.name,
                .kind = std::move(kind),
                .state = is_stopped ? kStopped : (text.size() == 0 ? kRunning : kRetrying),
                .error = std::string(text.c_str(), text.size()),
-               .reason = std::move(reason)};
+               .reason = std::move(reason),
+               .table_id = std::move(table_id)};
     for (const auto& [topic, partition, offset, tries] : records) {
       report_.records.push_back({topic, partition, offset, tries});
     }
     Unlocked([&] { return StoreReport(); }).IgnoreError();  // the next call retries
   }
 
-  void Close() {
-    report_.state = HealthReport::State::kClosed;
+  void Close(bool keeps_report) {
+    if (!keeps_report) report_.state = HealthReport::State::kClosed;
     Run([&] {
       if (!report_.kind.empty()) StoreReport().IgnoreError();  // it then counts as lost
       return consumer_.Close();
@@ -104,6 +105,14 @@ nb::list Health(OpenLog& open) {
   return all;
 }
 
+// Returns the ID of the table on which the relay is running, or an empty string.
+std::string RelayedTable(OpenLog& open, const std::string& name) {
+  for (const RunnerHealth& runner : Run([&] { return DescribeHealth(open.log); })) {
+    if (runner.report.name == name && !runner.is_stuck) return runner.report.table_id;
+  }
+  return "";
+}
+
 }  // namespace
 
 void BindConnector(nb::module_& module) {
@@ -123,11 +132,12 @@ void BindConnector(nb::module_& module) {
       .def("is_adopting", &Member::IsAdopting)
       .def("end_adoption", &Member::EndAdoption)
       .def("report", &Member::Report)
-      .def("close", &Member::Close);
+      .def("close", &Member::Close, nb::arg("keeps_report") = false);
   module.def("request_adoption", [](OpenLog& open, const std::string& name) {
     Run([&] { return AdoptTable(open.log, name); });
   });
   module.def("health", Health);
+  module.def("relayed_table", RelayedTable);
 }
 
 }  // namespace eventlog::python

@@ -1,7 +1,9 @@
 #include "connect/claim.h"
 
+#include "absl/strings/escaping.h"
 #include "base/error.h"
 #include "eventlog/lineage.h"
+#include "eventlog/random.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {
@@ -35,6 +37,7 @@ absl::StatusOr<std::optional<StoredClaim>> Claim::Read(SqlConnection& database) 
 
 absl::StatusOr<ClaimDecision> Claim::Decide(SqlConnection& database, const TableState& table) {
   using Action = ClaimDecision::Action;
+  detail_.clear();
   if (request_.owner.empty()) return ClaimDecision();
   EVENTLOG_ASSIGN_OR_RETURN(const std::optional<StoredClaim> stored, Read(database));
   if (request_.is_adopting) return ClaimDecision{Action::kAdopt, stored};
@@ -49,6 +52,7 @@ absl::StatusOr<ClaimDecision> Claim::Decide(SqlConnection& database, const Table
   if (is_foreign) return ClaimDecision{Action::kDiscard, stored};
   if (!is_ours && table.shows_other_log) return WrongLogError(database, "another log");
   was_held_ = was_held_ || is_ours;
+  if (is_ours) detail_ = stored->detail;
   return ClaimDecision{is_ours ? Action::kKeep : Action::kCreate, stored};
 }
 
@@ -106,12 +110,15 @@ absl::StatusOr<std::string> Claim::Verify(SqlConnection& database, std::string_v
                                         database.FullName(kClaimsTable)));
 }
 
-absl::Status Claim::Store(SqlConnection& database) const {
+absl::Status Claim::Store(SqlConnection& database) {
+  std::string id(request_.kind == "outbox" ? 8 : 0, '\0');
+  Random::System()->Fill(absl::MakeSpan(id));
+  detail_ = absl::BytesToHexString(id);
   return database
-      .Run(fmt::format("INSERT INTO {}(kind, name, owner) VALUES ($1, $2, $3) ON CONFLICT (kind, "
-                       "name) DO UPDATE SET owner = excluded.owner, detail = ''",
+      .Run(fmt::format("INSERT INTO {}(kind, name, owner, detail) VALUES ($1, $2, $3, $4) ON "
+                       "CONFLICT (kind, name) DO UPDATE SET owner = excluded.owner, detail = $4",
                        database.FullName(kClaimsTable)),
-           {request_.kind, request_.name, request_.owner})
+           {request_.kind, request_.name, request_.owner, detail_})
       .status();
 }
 
@@ -131,7 +138,8 @@ absl::Status Claim::MissingError(SqlConnection& database, const TableState& tabl
   return MakeError(
       ErrorReason::kDurableDataMissing,
       fmt::format("the table {} {}, but the log has a position for {}. Restore the table, or run "
-                  "`eventlog connector adopt LOG {}` to continue at the log's position",
+                  "`eventlog connector adopt LOG {}` to continue at the log's position. A second "
+                  "database needs its own name",
                   database.FullName(request_.table),
                   table.exists ? "was created again or belongs to another database" : "is missing",
                   request_.connector, request_.connector));

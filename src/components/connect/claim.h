@@ -69,9 +69,12 @@ class Claim {
   // Writes nothing. kWrongLog: the table belongs to another log. kDurableDataMissing: the table or
   // its position is gone, although the log knows a position.
   absl::StatusOr<ClaimDecision> Decide(SqlConnection& database, const TableState& table);
-  // Decides and stores the claim, with an empty detail unless it is kept. In one write transaction,
-  // call LockClaims, inspect the table, call this, create the table if it is missing, and act.
+  // Decides and stores the claim. In one write transaction, call LockClaims, inspect the table,
+  // call this, create the table if it is missing, and act.
   absl::StatusOr<ClaimDecision> Take(SqlConnection& database, const TableState& table);
+  // The detail of the claim that was kept or taken last. A new one is a random ID for an outbox
+  // (see HealthReport::table_id), and otherwise empty.
+  const std::string& detail() const { return detail_; }
   // Does nothing if the claim names another log.
   absl::Status StoreDetail(SqlConnection& database, const std::string& detail) const;
   absl::Status Release(SqlConnection& database) const;
@@ -87,11 +90,12 @@ class Claim {
   absl::StatusOr<std::optional<StoredClaim>> Select(SqlConnection& database,
                                                     std::string_view lock) const;
   absl::StatusOr<std::string> Verify(SqlConnection& database, std::string_view lock) const;
-  absl::Status Store(SqlConnection& database) const;
+  absl::Status Store(SqlConnection& database);
   absl::Status WrongLogError(SqlConnection& database, std::string_view other) const;
   absl::Status MissingError(SqlConnection& database, const TableState& table) const;
 
   ClaimRequest request_;
+  std::string detail_;
   bool was_held_ = false;
 };
 

@@ -37,6 +37,7 @@ class ConnectorRunner final : public CountedConnector, private Supervised {
  private:
   absl::Status Join(StepResult* result) override;
   bool HoldsName() override { return has_joined_ && !HasLostName(); }
+  std::string TableId() override { return task_->TableId(); }
   absl::Status Step(const StepRequest& request, StepResult* result) override EVENTLOG_LOCKS(mutex_);
   void Observe(const RunStatus& status) override;
   absl::Status Leave() override;

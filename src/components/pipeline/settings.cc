@@ -35,6 +35,10 @@ void Settings::Read(std::string_view key, bool* to) {
   *to = *value;
 }
 
+void Settings::Read(std::string_view key, std::optional<bool>* to) {
+  if (Find(key) != nullptr) Read(key, &to->emplace());
+}
+
 void Settings::Read(std::string_view key, int64_t* to) {
   const toml::node* const node = Find(key);
   if (node == nullptr) return;

@@ -4,6 +4,7 @@
 #include <toml++/toml.h>
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -22,6 +23,7 @@ class Settings {
   // These overloads set `*to` if the table has the key.
   void Read(std::string_view key, std::string* to);
   void Read(std::string_view key, bool* to);
+  void Read(std::string_view key, std::optional<bool>* to);
   void Read(std::string_view key, int32_t* to);
   void Read(std::string_view key, int64_t* to);
   void Read(std::string_view key, std::vector<std::string>* to);

@@ -45,7 +45,8 @@ HealthReport Bounded(const HealthReport& report) {
   HealthReport bounded = {.kind = ReportText(report.kind),
                           .state = report.state,
                           .error = ReportText(report.error),
-                          .reason = ReportText(report.reason)};
+                          .reason = ReportText(report.reason),
+                          .table_id = ReportText(report.table_id)};
   for (const FailingRecord& record : report.records) {
     if (bounded.records.size() == kMaxFailingRecords) break;
     bounded.records.push_back(record);
@@ -163,8 +164,8 @@ void Judge(bool has_runner, const absl::Status& writable, RunnerHealth* health) 
   const bool is_source = report.kind == "outbox" || report.kind == "source";
   if (is_source) health->lag.reset();
   if (report.state == RunnerState::kRunning) return;
-  health->is_stuck = has_runner || report.state == RunnerState::kStopped ||
-                     (is_source ? report.state != RunnerState::kClosed : health->lag > 0);
+  health->is_stuck =
+      has_runner || report.state == RunnerState::kStopped || is_source || health->lag > 0;
 }
 
 }  // namespace

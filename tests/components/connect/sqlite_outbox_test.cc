@@ -451,6 +451,25 @@ TEST_CASE("a standby SQLite outbox appends, wakes the relay, deletes rows and ta
   CHECK(world.host.Get("SELECT min(id) FROM eventlog_outbox") == "3");
 }
 
+TEST_CASE("an SQLite outbox does not stand by for the relay of another database") {
+  World world;
+  const SqliteOutbox active = world.Open();
+  const std::string other = world.directory / "other.db";
+  const Host host(other);
+  const absl::Status opened =
+      SqliteOutbox::Open(world.log, {.database = other, .standby = true}).status();
+  CHECK(ReasonOf(opened) == ErrorReason::kGroupActive);
+  CHECK_THAT(std::string(opened.message()), Contains("its own name"));
+}
+
+TEST_CASE("a log in memory cannot append to the SQLite outbox of a log on disk", "[once]") {
+  World world;
+  Log real = *Log::Open({.directory = world.directory / "log"});
+  REQUIRE(SqliteOutbox::Open(real, {.database = world.path}).ok());
+  CHECK(ReasonOf(SqliteOutbox::Open(world.log, {.database = world.path}).status()) ==
+        ErrorReason::kWrongLog);
+}
+
 TEST_CASE("a closed SQLite outbox rejects appends, and leaves new rows to the next one") {
   World world;
   SqliteOutbox closed = world.Open();

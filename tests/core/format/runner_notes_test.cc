@@ -27,6 +27,15 @@ TEST_CASE("the golden health report is encoded as documented, and stays readable
   CHECK((*decoded == FixtureHealthNote()));
 }
 
+TEST_CASE("a relay's health report ends with the ID of its table", "[format]") {
+  HealthNote note = FixtureHealthNote();
+  const std::string without_id = EncodeHealthNote(note);
+  note.report.table_id = "id";
+  CHECK(EncodeHealthNote(note) == without_id + Le(2u) + "id");
+  CHECK((DecodeHealthNote(EncodeHealthNote(note)).value() == note));
+  CHECK(IsCorruption(DecodeNote(without_id + Le(0u))));
+}
+
 TEST_CASE("a malformed or newer health report is rejected", "[format]") {
   const std::string bytes = EncodeHealthNote(FixtureHealthNote());
   RequireTruncationsAreDetected(bytes, DecodeNote);

@@ -5,6 +5,7 @@ import random
 import shutil
 import sys
 from collections.abc import Callable, Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -12,6 +13,7 @@ import pytest
 import eventlog
 from databases import Database
 from processes import Process, Processes, eventually
+from proxy import Proxy
 
 PYTHON_PEER = """
 import logging, signal, sys, eventlog
@@ -51,6 +53,7 @@ class Shop:
 
     def __init__(self, command: list[str], processes: Processes, directory: Path, database: Database) -> None:
         self._command = command
+        self.is_cpp = command[0] != sys.executable
         self._processes = processes
         self.directory = directory
         self.database = database
@@ -141,6 +144,22 @@ def test_a_failing_record_is_named_and_holds_back_only_its_partition(shop: Shop)
     shop.database.sql("DELETE FROM blocked")
     eventually(lambda: not shop.log.health()["billing"].is_stuck)
     assert shop.items()[4:] == list("cd")
+
+
+def test_the_sink_ends_the_transaction_of_a_dead_connection(shop: Shop, postgres: str) -> None:
+    """test_inbox.py checks this for Python, with shorter intervals."""
+    if shop.database.is_sqlite or not shop.is_cpp:
+        pytest.skip("only for PostgresSink")
+    with closing(Proxy(postgres)) as proxy:
+        shop.order("a")
+        shop.other(shop.directory, proxy.to(shop.database)).start()
+        shop.await_items("a")
+        with shop.database.transaction() as other:
+            other.execute("LOCK invoices")
+            shop.order("b")
+            eventually(lambda: shop.database.sql("SELECT 1 FROM pg_locks WHERE NOT granted"))
+            proxy.freeze()
+        shop.await_items("a b")
 
 
 def test_a_standby_continues_after_kills(shop: Shop) -> None:

@@ -1,21 +1,20 @@
 """What every outbox relay must do, in C++ and in Python, on SQLite and on PostgreSQL."""
 
 import random
-import socket
 import subprocess
 import sys
-import tempfile
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing, contextmanager, suppress
 from pathlib import Path
-from urllib.parse import parse_qsl, quote, urlsplit
+from urllib.parse import quote, urlsplit
 
 import pytest
 
 import eventlog
 from databases import Database, new_postgres, new_sqlite, pgbouncer
 from eventlog import _core
-from processes import LONG, ROOT, Process, Processes, eventually, in_thread
+from processes import LONG, ROOT, Process, Processes, eventually, in_thread, raises
+from proxy import Proxy
 
 PYTHON_PEER = """
 import signal, sys, eventlog
@@ -328,6 +327,35 @@ def test_rows_from_sql_become_the_same_records(shop: Shop) -> None:
     assert deletion.has_key and deletion.is_delete and deletion.headers == {"id": b"own"}
 
 
+def test_a_relay_that_no_process_runs_is_not_healthy(shop: Shop) -> None:
+    with shop.relaying():
+        shop.relay("a")
+        assert shop.log.health()["relay"].is_stuck is False
+    shop.insert("b")
+    eventually(lambda: shop.log.health()["relay"].is_stuck)
+
+
+def test_a_standby_with_another_database_raises(shop: Shop, tmp_path: Path) -> None:
+    stock = new_sqlite(tmp_path / "stock.db")
+    with shop.relaying(), shop.log.outbox(shop.database, name="relay") as standby:
+        with shop.log.outbox(stock, name="relay") as other, stock.transaction() as connection:
+            eventually(lambda: other.error)
+            with raises("GROUP_ACTIVE", "its own name="):
+                other.append(connection, "orders", "x")
+            with raises("GROUP_ACTIVE"):
+                other.catch_up(LONG)
+        shop.relay("a")
+        assert standby.error is None
+
+
+def test_rows_from_sql_do_not_accumulate(shop: Shop) -> None:
+    with shop.relaying():
+        for count in range(1, 13):
+            shop.insert("a")
+            shop.await_orders("a" * count)
+        eventually(lambda: shop.rows() <= 1)
+
+
 def test_a_standby_takes_over_from_a_killed_relay(shop: Shop) -> None:
     values: list[str] = []
     rng, is_done = random.Random(1), False
@@ -453,55 +481,11 @@ def test_a_copy_of_the_log_gets_no_row_that_the_original_has(postgres_shop: Shop
         min(shops, key=Shop.orders).await_error("DURABLE_DATA_MISSING", "another relay has read the outbox")
 
 
-class Proxy:
-    """Forwards connections to PostgreSQL. After `fail_over`, it reads from the old ones and never responds."""
-
-    def __init__(self, folder: str, server: str) -> None:
-        self._listener = socket.socket(socket.AF_UNIX)
-        self._listener.bind(f"{folder}/.s.PGSQL.5432")
-        self._listener.listen()
-        self._server = f"{dict(parse_qsl(server))['host']}/.s.PGSQL.5432"
-        self._upstreams: list[socket.socket] = []
-        self._abandoned: set[socket.socket] = set()
-        in_thread(self._accept)
-
-    def fail_over(self) -> None:
-        self._abandoned.update(self._upstreams)
-        for upstream in self._abandoned:
-            with suppress(OSError):
-                upstream.shutdown(socket.SHUT_RDWR)
-
-    def close(self) -> None:
-        self._listener.shutdown(socket.SHUT_RDWR)
-        self._listener.close()
-
-    def _accept(self) -> None:
-        while True:
-            client, upstream = self._listener.accept()[0], socket.socket(socket.AF_UNIX)
-            upstream.connect(self._server)
-            self._upstreams.append(upstream)
-            in_thread(lambda a=client, b=upstream: self._serve(a, b))  # type: ignore[misc]
-
-    def _serve(self, client: socket.socket, upstream: socket.socket) -> None:
-        def respond() -> None:
-            while (data := upstream.recv(65536)) and upstream not in self._abandoned:
-                client.sendall(data)
-            if upstream not in self._abandoned:
-                client.shutdown(socket.SHUT_RDWR)
-
-        with client, upstream:
-            in_thread(respond)
-            while data := client.recv(65536):
-                with suppress(OSError):
-                    upstream.sendall(data)
-            upstream.shutdown(socket.SHUT_RDWR)
-
-
 def test_relays_resume_after_a_silent_failover(cli: str, processes: Processes, tmp_path: Path, postgres: str) -> None:
     """Both languages run at once, because each waits for many seconds."""
-    with tempfile.TemporaryDirectory() as folder, closing(Proxy(folder, postgres)) as proxy:
+    with closing(Proxy(postgres)) as proxy:
         cpp, python = (
-            Shop(language, cli, processes, tmp_path / language, Database(f"{new_postgres(postgres).url}&host={folder}"))
+            Shop(language, cli, processes, tmp_path / language, proxy.to(new_postgres(postgres)))
             for language in ("cpp", "python")
         )
         with cpp.relaying(), python.relaying():

@@ -285,8 +285,9 @@ def test_a_new_version_takes_over_and_is_only_rolled_back_on_request(bank: Bank)
     restarted.catch_up()
     assert (bank.rows(), old.calls(), restarted.calls(), new.calls()) == ([-1, 1], 1, 0, 4)
     new.close()
-    bank.add(2)
     bank.await_error("CONFIG_MISMATCH", "rebuild the view with version 1")
+    eventually(lambda: bank.log.health()["moves"].state == "stopped")  # although no event is waiting
+    bank.add(2)
     assert bank.rows() == [-1, 1]
     bank.store.rebuild_view("moves", version=1)
     old.catch_up()

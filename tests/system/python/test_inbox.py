@@ -2,13 +2,10 @@
 
 import asyncio
 import inspect
-import socket
-import threading
 from collections.abc import Callable, Iterator
-from contextlib import suppress
+from contextlib import closing
 from pathlib import Path
 from typing import Any
-from urllib.parse import parse_qsl, urlsplit
 
 import pytest
 
@@ -16,6 +13,7 @@ import eventlog
 from databases import Database, new_postgres, new_sqlite, pgbouncer
 from eventlog._database import link, watchdog
 from processes import LONG, eventually, raises
+from proxy import Proxy
 
 SYNC = ["sqlite3", "psycopg", "psycopg2", "raw cursor", "sqlite+pysqlite", "postgresql+psycopg", "postgresql+psycopg2"]
 ASYNC = ["asyncpg", "async psycopg", "sqlite+aiosqlite", "postgresql+asyncpg", "postgresql+psycopg_async"]
@@ -315,98 +313,51 @@ def test_a_pooler_keeps_no_state_of_an_inbox(shop: eventlog.Log, new_client: Cal
         assert client.items() == "abcd" and pooled.sql(state) == before
 
 
-class Proxy:
-    """Forwards connections. After `fail_over`, it still reads from the old clients, but their sessions have ended."""
-
-    def __init__(self, database: Database, folder: Path) -> None:
-        url = urlsplit(database.url)
-        self.database = Database(f"postgresql://{url.path}?host={folder}&user=shop")
-        self._server = f"{dict(parse_qsl(url.query))['host']}/.s.PGSQL.5432"
-        self.listener = socket.create_server(f"{folder}/.s.PGSQL.5432", family=socket.AF_UNIX)
-        self._pairs: list[tuple[socket.socket, socket.socket]] = []
-        self._frozen: set[socket.socket] = set()
-        self._acceptor = threading.Thread(target=self._accept, daemon=True)
-        self._acceptor.start()
-
-    def fail_over(self) -> None:
-        for _, server in self._pairs:
-            with suppress(OSError):
-                server.shutdown(socket.SHUT_RDWR)
-
-    def freeze(self) -> None:
-        """Drops the data of the current connections, whose sessions continue."""
-        self._frozen = {end for pair in self._pairs for end in pair}
-
-    def close(self) -> None:
-        self.listener.shutdown(socket.SHUT_RDWR)  # a late connection would never be closed
-        self._acceptor.join()
-        for each in [self.listener, *(end for pair in self._pairs for end in pair)]:
-            each.close()
-
-    def _accept(self) -> None:
-        with suppress(OSError):
-            while client := self.listener.accept()[0]:
-                (server := socket.socket(socket.AF_UNIX)).connect(self._server)
-                self._pairs.append((client, server))
-                for pair in (client, server), (server, client):
-                    threading.Thread(target=self._copy, args=pair, daemon=True).start()
-
-    def _copy(self, source: socket.socket, target: socket.socket) -> None:
-        with suppress(OSError):
-            while data := source.recv(65536):
-                if source not in self._frozen:
-                    target.sendall(data)
-
-
-@pytest.mark.parametrize("kind", ["psycopg", "postgresql+asyncpg"])
-def test_a_vanished_server_is_left_but_a_slow_statement_is_awaited(
-    shop: eventlog.Log,
-    new_client: Callable[..., Client],
-    tmp_path_factory: pytest.TempPathFactory,
-    monkeypatch: pytest.MonkeyPatch,
-    kind: str,
-) -> None:
-    monkeypatch.setattr(watchdog, "_CHECK_SECONDS", 0.1)
-    direct, calls = new_client(kind), []
-    proxy = Proxy(direct.database, tmp_path_factory.mktemp("p"))
-
-    async def bill(transaction: Any, order: eventlog.Record) -> None:
-        calls.append(order.text)
-        if calls == ["a"]:
-            await direct.execute(transaction, "SELECT pg_sleep(0.5)")
-        if calls == ["a", "b"]:
-            proxy.fail_over()
-        await direct.bill(transaction, order)
-
-    with shop.inbox("billing", "orders", database=Client(kind, proxy.database).argument, apply=bill) as inbox:
-        inbox.catch_up(LONG)
-    proxy.close()
-    assert calls == list("ababcd") and direct.items() == "abcd"
-
-
-@pytest.mark.parametrize("kind", ["psycopg", "postgresql+asyncpg"])
-def test_the_transaction_of_a_dead_connection_is_ended(
-    shop: eventlog.Log,
-    new_client: Callable[..., Client],
-    tmp_path_factory: pytest.TempPathFactory,
-    monkeypatch: pytest.MonkeyPatch,
-    kind: str,
-) -> None:
+@pytest.fixture
+def proxy(postgres: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[Proxy]:
     monkeypatch.setattr(watchdog, "_CHECK_SECONDS", 0.1)
     monkeypatch.setattr(link, "_HAS_SESSION", link._HAS_SESSION.replace("15 s", "1 s"))
+    with closing(Proxy(postgres)) as started:
+        yield started
+
+
+@pytest.mark.parametrize("kind", ["psycopg", "postgresql+asyncpg"])
+@pytest.mark.parametrize(("fault", "calls_before"), [("fail_over", "ab"), ("freeze", "abcd")])
+def test_a_dead_connection_is_left_but_a_slow_statement_is_awaited(
+    shop: eventlog.Log, new_client: Callable[..., Client], proxy: Proxy, kind: str, fault: str, calls_before: str
+) -> None:
+    """A frozen session keeps its locks, so the inbox must end its transaction."""
     direct, calls = new_client(kind), []
-    proxy = Proxy(direct.database, tmp_path_factory.mktemp("p"))
 
     async def bill(transaction: Any, order: eventlog.Record) -> None:
         calls.append(order.text)
+        await direct.execute(transaction, f"SELECT pg_sleep({0.5 if calls == ['a'] else 0})")
         await direct.bill(transaction, order)
-        if calls == list("abcd"):
-            proxy.freeze()
+        if calls == list(calls_before):
+            getattr(proxy, fault)()
 
-    with shop.inbox("billing", "orders", database=Client(kind, proxy.database).argument, apply=bill) as inbox:
+    through_proxy = Client(kind, proxy.to(direct.database)).argument
+    with shop.inbox("billing", "orders", database=through_proxy, apply=bill, tries=1) as inbox:
         inbox.catch_up(LONG)
-    proxy.close()
-    assert calls == list("abcdabcd") and direct.items() == "abcd"
+    assert calls[-4:] == list("abcd") and calls.count("a") == 2 and direct.items() == "abcd"
+
+
+@pytest.mark.parametrize("kind", [kind for kind in SYNC + ASYNC if not kind.startswith("sqlite")])
+@pytest.mark.parametrize(
+    "outage",
+    ["SELECT pg_terminate_backend(pg_backend_pid())", "DO $$ BEGIN RAISE deadlock_detected; END $$"],
+    ids=["disconnect", "deadlock"],
+)
+def test_an_outage_uses_no_tries(shop: eventlog.Log, new_client: Callable[..., Client], kind: str, outage: str) -> None:
+    client, outages = new_client(kind), [outage] * 2
+
+    async def bill(transaction: Any, order: eventlog.Record) -> None:
+        if order.text == "a" and outages:
+            await client.execute(transaction, outages.pop())
+        await client.bill(transaction, order)
+
+    shop.inbox("billing", "orders", database=client.argument, apply=bill, tries=1).catch_up(LONG)
+    assert client.items() == "abcd"
 
 
 def test_only_our_own_statements_have_a_lock_timeout(

@@ -16,7 +16,6 @@ import pytest
 
 import eventlog
 from databases import Database, new_postgres, new_sqlite
-from eventlog._connect import supervisor
 from processes import LONG, Processes, eventually, raises
 
 
@@ -48,20 +47,6 @@ def test_only_committed_events_reach_the_log(log: eventlog.Log, database: Databa
     assert deletion.is_delete and deletion.headers == {"id": b"own"}
     assert not plain.has_key and plain.headers == {"n": b"5", "none": b"", "id": plain.headers["id"]}
     assert first.headers["id"] != plain.headers["id"]
-
-
-def test_a_second_database_needs_its_own_name(
-    log: eventlog.Log, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(supervisor, "_STANDBY_CHECK_SECONDS", 0.01)
-    shop, stock = new_sqlite(tmp_path / "shop.db"), new_sqlite(tmp_path / "stock.db")
-    with log.outbox(shop) as first:
-        with shop.transaction() as connection:
-            first.append(connection, "orders", "lamp")
-        first.catch_up(LONG)
-        with log.outbox(shop) as standby, log.outbox(stock) as second:
-            eventually(lambda: "its own name=" in str(second.error))
-            assert standby.error is None
 
 
 def test_invalid_arguments_leave_the_transaction_usable(database: Database) -> None:
@@ -294,15 +279,18 @@ def test_a_host_that_only_inserts_leaves_the_table_to_another_log(directory: Pat
                 host.catch_up(LONG)
 
 
-def test_a_log_in_memory_takes_no_rows_of_a_durable_log(directory: Path, database: Database) -> None:
+def test_a_log_in_memory_neither_takes_nor_adds_rows_of_a_durable_log(directory: Path, database: Database) -> None:
     with eventlog.open(directory) as log:
         log.outbox(database).catch_up(LONG)
     database.sql("INSERT INTO eventlog_outbox(topic, value) VALUES ('orders', 'real')")
     with eventlog.memory() as log, log.outbox(database) as outbox, closing(database()) as connection:
         with raises("WRONG_LOG", "adopt"):
             outbox.catch_up(LONG)
-        outbox.append(connection, "orders", "of a test")
-        assert ([record.text for record in outbox.pending(connection)], log.topics()) == (["of a test"], [])
+        with raises("WRONG_LOG"):
+            outbox.append(connection, "orders", "of a test")
+        with log.outbox(database, relay=False) as only_appending:
+            only_appending.append(connection, "orders", "of a test")
+            assert ([each.text for each in only_appending.pending(connection)], log.topics()) == (["of a test"], [])
     with eventlog.open(directory) as log:
         log.outbox(database).catch_up(LONG)
         assert texts(log) == ["real"]

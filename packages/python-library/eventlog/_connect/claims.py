@@ -85,10 +85,11 @@ class Claim:
     def __init__(self, connector: str) -> None:
         self._connector = connector
         self._was_held = False
+        self.detail = ""  # of the claim that was kept or taken last. A new one is a random ID for an outbox
 
     def decide(self, row: ClaimRow, owner: str, table: TableState, *, knows_position: bool, adopts: bool) -> Action:
         """Writes nothing. Raises `Error` ("WRONG_LOG", "DURABLE_DATA_MISSING")."""
-        self._row, self._owner = row, owner
+        self._row, self._owner, self.detail = row, owner, ""
         if adopts:
             return Action.ADOPT
         stored = row.read()
@@ -102,7 +103,8 @@ class Claim:
             return Action.DISCARD
         if not is_ours and table.shows_other_log:
             raise self._wrong_log("another log")
-        self._was_held = self._was_held or is_ours
+        if stored is not None:
+            self._was_held, self.detail = True, stored.detail
         return Action.KEEP if is_ours else Action.CREATE
 
     def take(self, row: ClaimRow, owner: str, table: TableState, *, knows_position: bool, adopts: bool) -> Action:
@@ -111,7 +113,8 @@ class Claim:
         if not table.exists and row.kind != "outbox":
             row.delete_others()
         if action is not Action.KEEP:
-            row.write(owner)
+            self.detail = os.urandom(8).hex() if row.kind == "outbox" else ""
+            row.write(owner, self.detail)
         self._was_held = True
         return action
 
@@ -132,7 +135,7 @@ class Claim:
         what = "was created again or belongs to another database" if table.exists else "is missing"
         return Error(
             f"the table {self._row.table} {what}, but the log has a position for {self._connector}. Restore the table. "
-            f"To continue at the log's position instead, {self._remedy()}",
+            f"To continue at the log's position instead, {self._remedy()}. A second database needs its own name",
             "DURABLE_DATA_MISSING",
         )
 

@@ -14,6 +14,7 @@ from eventlog._connect.offsets_table import OffsetsTable, Place, by_place
 from eventlog._connect.supervisor import Failure, next_backoff
 from eventlog._database.driver import Driver
 from eventlog._database.link import HandlerError, Link
+from eventlog._database.outages import is_outage
 from eventlog._topics.log_state import LogState
 
 
@@ -29,6 +30,7 @@ class _Retry(NamedTuple):
     """A failing record. Its partition is paused until it is due."""
 
     failure: Failure
+    counted: int  # the tries that have not failed because of the database
     backoff: float
     due: float | None  # None once the partition is resumed
 
@@ -87,6 +89,9 @@ class InboxSink:
         dues = [retry.due for retry in self._retries.values() if retry.due is not None]
         wait([wake, self._reader.fileno()], min([monotonic() + 1, *dues]))
 
+    def table_id(self) -> str:
+        return ""
+
     def check_standby(self) -> None:
         pass  # the application has chosen the name
 
@@ -109,12 +114,14 @@ class InboxSink:
         place = record.topic, record.partition
         earlier = self._retries.get(place)
         tries = 1 if earlier is None else earlier.failure.tries + 1
-        if isinstance(error, Reject) or tries == self._settings.tries:
+        counted = (0 if earlier is None else earlier.counted) + (0 if is_outage(error) else 1)
+        if isinstance(error, Reject) or counted == self._settings.tries:
             self._dead_letter(record, str(error) if isinstance(error, Reject) else repr(error))
             return records[1:]
         error.add_note(f"while applying offset {record.offset} of {record.topic}/{record.partition}")
         backoff = next_backoff(0 if earlier is None else earlier.backoff)
-        self._retries[place] = _Retry(Failure(*place, record.offset, tries, error), backoff, monotonic() + backoff)
+        failure = Failure(*place, record.offset, tries, error)
+        self._retries[place] = _Retry(failure, counted, backoff, monotonic() + backoff)
         self._reader.pause_at(*place, record.offset)
         return [each for each in records if (each.topic, each.partition) != place]
 

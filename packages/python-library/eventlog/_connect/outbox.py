@@ -16,7 +16,7 @@ from eventlog._connect.connector import Connector, check_connector_name
 from eventlog._connect.dead_letters import Event
 from eventlog._connect.outbox_rows import to_rows
 from eventlog._connect.postgres_table import PostgresTable
-from eventlog._connect.relay import Relay
+from eventlog._connect.relay import OtherDatabase, Relay
 from eventlog._connect.sqlite_table import SqliteTable
 from eventlog._connect.table import DEFAULT_TABLE, Table
 from eventlog._database.driver import Driver
@@ -41,7 +41,8 @@ class Outbox(Connector):
 
     Each committed row reaches the log exactly once, in commit order, with a unique header `id` unless it has one. A row
     that the log rejects goes to the topic `<name>.dead-letters`. The relay retries all other errors indefinitely. If
-    the table belongs to another log, the relay reads no row, and appends reach that log.
+    the table belongs to another log, the relay reads no row, and appends reach that log. They raise `Error` instead if
+    this log is in memory ("WRONG_LOG"), or if the relay with this name works on another database ("GROUP_ACTIVE").
     """
 
     def __init__(self, log: LogState, driver: Driver, name: str | None, table: str, relay: bool) -> None:
@@ -54,8 +55,11 @@ class Outbox(Connector):
         self._table = its_table
         self._driver = driver
         self._relays = relay
+        self._is_test = log.is_in_memory
         self._tracked_queues: set[str] = set()  # their topics are set up for jobs with references
-        self._prepare()
+        self._is_foreign = False  # a log in memory has found the table of another log
+        with suppress(Error):  # so that it can be adopted
+            self._prepare()
         super().__init__(log, name, "outbox", driver, (lambda: Relay(log, name, driver, its_table)) if relay else None)
         log.pending_jobs.append(self._find_job)
 
@@ -168,6 +172,8 @@ class Outbox(Connector):
 
         def is_done() -> bool:
             nonlocal last_id
+            if isinstance(error := self._relay_error(), OtherDatabase):
+                raise Error(str(error), error.reason)
             if last_id is None:
                 last_id = self._table.last_id(link, relays=self._relays)
             return last_id is not None and not self._table.has_backlog(link, last_id)
@@ -185,28 +191,41 @@ class Outbox(Connector):
         super().close()
 
     def _prepare(self) -> None:
-        """Raises only for wrong arguments. The relay reports all other errors, and retries."""
+        """Raises for wrong arguments, and in a test for another log's table. The relay retries all other errors."""
         try:
             self._table.prepare(relays=self._relays)
+            self._is_foreign = False
         except Exception as error:
+            if self._is_foreign_to_test(error):
+                self._is_foreign = True
+                raise
             if isinstance(error, TypeError | ValueError) and not self._driver.has_migrations:
                 raise
             logger.debug("cannot prepare the outbox table yet", exc_info=True)
 
+    def _is_foreign_to_test(self, error: Exception) -> bool:
+        return self._is_test and isinstance(error, Error) and error.reason == "WRONG_LOG"
+
+    def _relay_error(self) -> Exception | None:
+        """Raises `Closed`."""
+        return None if (runner := self._runner()) is None else runner.supervisor.error
+
     def _rows(self, topic: str, items: Iterable[Item], timestamp: datetime | None) -> list[Event]:
-        self._runner()
+        error = self._relay_error()
+        if isinstance(error, Error) and (isinstance(error, OtherDatabase) or self._is_foreign_to_test(error)):
+            raise Error(str(error), error.reason)
         if (millis := self._log.native.now_millis() if timestamp is None else to_millis(timestamp)) < 0:
             raise ValueError(f"the timestamp must not be before 1970, but is {timestamp}")
         return to_rows(topic, items, millis)
 
     def _insert(self, transaction: Any, rows: list[Event]) -> None:
-        if self._table.must_prepare:
+        if self._table.must_prepare or self._is_foreign:
             off_loop(self._prepare)
         if rows:
             self._driver.run(transaction, self._table.insert(rows))
 
     async def _ainsert(self, transaction: Any, rows: list[Event]) -> None:
-        if self._table.must_prepare:
+        if self._table.must_prepare or self._is_foreign:
             await in_thread(self._prepare)
         if rows:
             await self._driver.arun(transaction, self._table.insert(rows))

@@ -69,6 +69,16 @@ class PostgresTable:
             if relays and self._log.is_in_memory:  # the log of an earlier test may still be relaying
                 self.open_reader(link, stored_position(self._log, self._name), adopts=False, is_first=True)
 
+    @property
+    def id(self) -> str:
+        return self._claim.detail
+
+    def stored_id(self, link: Link) -> str | None:
+        with link.transaction():
+            table = self._locate(link)
+            claim = ClaimRow(link, table, "outbox", table.name).read()
+        return None if claim is None else claim.detail
+
     def open_reader(self, link: Link, position: str, *, adopts: bool, is_first: bool = False) -> PostgresReader:
         with link.transaction():
             table = self._locate(link)

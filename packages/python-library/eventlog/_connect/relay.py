@@ -17,6 +17,10 @@ from eventlog._topics.topic import alter_topic
 _PART_BYTES = 4 << 20  # a larger dead letter could exceed the limit for a write
 
 
+class OtherDatabase(Error):
+    """The relay that has the name will never read this table."""
+
+
 class Relay:
     _member: _core.Member
     _reader: TableReader
@@ -29,7 +33,7 @@ class Relay:
         self._opened = ExitStack()
         self._topics: dict[str, _core.Topic] = {}
         self._indexed: set[str] = set()
-        self._is_table_relayed = False
+        self._same_table = ""  # the ID that another relay has reported, and that this table was seen to have
 
     def open(self, member: _core.Member) -> None:
         self._member = member
@@ -49,17 +53,20 @@ class Relay:
     def wait(self, wake: int) -> None:
         self._reader.wait(wake)
 
+    def table_id(self) -> str:
+        return self._table.id
+
     def check_standby(self) -> None:
-        if self._is_table_relayed or not stored_position(self._log, self._name):
+        if (relayed := _core.relayed_table(self._log.native, self._name)) in ("", self._same_table):
             return
         with closing(self._driver.connect()) as link:
-            self._is_table_relayed = self._table.last_id(link, relays=True) is not None
-        if not self._is_table_relayed:
-            raise Error(
-                f"the running relay {self._name} has not claimed this database's table, so its rows are not relayed. "
-                "Each database needs an outbox with its own name=",
+            stored = self._table.stored_id(link)
+        if stored != relayed and _core.relayed_table(self._log.native, self._name) == relayed:
+            raise OtherDatabase(
+                f"the relay {self._name} is running on another database: give each outbox its own name=",
                 "GROUP_ACTIVE",
             )
+        self._same_table = stored or ""
 
     def close(self) -> None:
         self._topics.clear()  # one may have been deleted

@@ -1,6 +1,6 @@
 """Relays the outbox table in SQLite. Row IDs are in commit order, and a position is the last relayed row: "ID TOKEN".
 
-The relay writes only its claim, because writes make the application's deferred transactions fail with SQLITE_BUSY.
+The relay avoids writes, because they make the application's deferred transactions fail with SQLITE_BUSY.
 """
 
 import os
@@ -11,6 +11,7 @@ from typing import NamedTuple, Self
 from eventlog._base.errors import Error
 from eventlog._connect.claims import Claim, ClaimRow, is_in_memory
 from eventlog._connect.commit_watch import CommitWatch
+from eventlog._connect.sqlite_cleaner import SqliteCleaner
 from eventlog._connect.sqlite_rows import read_rows
 from eventlog._connect.table import DEFAULT_TABLE, IDLE_SECONDS, MAX_BATCH_BYTES, MAX_BATCH_ROWS, Batch
 from eventlog._database.link import Link
@@ -81,6 +82,7 @@ class SqliteReader:
         self._files = self._identify_files()
         if path and sys.platform != "win32":  # the application may have just created the -wal file
             _sync(os.path.dirname(path), os.O_RDONLY)
+        self._cleaner = SqliteCleaner(link, owner, position.id) if path else None
         self._watch = CommitWatch(path + "-wal") if path else None
 
     @property
@@ -96,12 +98,16 @@ class SqliteReader:
                 raise error
             self._claim.check()
             batch = self._link.run(read_rows(_IN_BATCH, id=self._position.id))
+            if self._cleaner is not None and 0 < len(batch.rows) < MAX_BATCH_ROWS:
+                self._cleaner.note_last_batch()
             if batch.rows and self._path:
                 # Closing a descriptor of the database or its -shm file would release SQLite's locks. This has none.
                 _sync(self._path + "-wal", os.O_RDWR if sys.platform == "win32" else os.O_RDONLY)
         if batch.rows:
             store(batch)
             self._position = Position.parse(batch.position)
+        if self._cleaner is not None:
+            self._cleaner.delete_if_due(*self._position)
         return bool(batch.rows)
 
     def wait(self, wake: int) -> None:

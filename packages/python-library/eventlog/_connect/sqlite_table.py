@@ -1,4 +1,4 @@
-"""The outbox table in SQLite. The relay deletes no rows, so `insert` deletes those that have been relayed."""
+"""The outbox table in SQLite. `insert` deletes the rows that have been relayed, so that the relay need not write."""
 
 import math
 import os
@@ -9,6 +9,7 @@ from eventlog._base.errors import Error, logger
 from eventlog._base.waiting import monotonic
 from eventlog._connect.claims import Action, Claim, TableState, is_in_memory
 from eventlog._connect.dead_letters import Event
+from eventlog._connect.sqlite_cleaner import DELETE_RELAYED, count_deleted
 from eventlog._connect.sqlite_reader import TABLE, Position, SqliteReader, claim_row
 from eventlog._connect.sqlite_rows import MILLIS, encode_headers, read_rows
 from eventlog._connect.table import read_schema, stored_position
@@ -23,18 +24,9 @@ _INSERT = """INSERT INTO eventlog_outbox(topic, key, value, headers, timestamp)
 _CAN_DELETE = """SELECT 1 FROM sqlite_master
     WHERE name = 'eventlog_owners' AND (SELECT min(id) FROM eventlog_outbox) < :id"""
 
-# Matching the row's random token ensures that nothing is deleted from a different database.
-_DELETE = """DELETE FROM eventlog_outbox WHERE id IN (SELECT id FROM eventlog_outbox WHERE id < (
-        SELECT id FROM eventlog_outbox, eventlog_owners
-        WHERE id = :id AND token = :token AND kind = 'outbox' AND name = 'eventlog_outbox' AND owner = :owner)
-    ORDER BY id LIMIT :limit)"""
-
 # A durable log keeps the rows that were added after the log in memory had stopped.
 _DISCARD = """DELETE FROM eventlog_outbox
     WHERE :all OR id <= (SELECT id FROM eventlog_outbox WHERE id || ' ' || lower(hex(token)) = :last_row)"""
-
-_COUNT_DELETED = """SELECT coalesce((SELECT min(id) - 1 FROM eventlog_outbox),
-    (SELECT seq FROM sqlite_sequence WHERE name = 'eventlog_outbox'), 0)"""
 
 _LAST_ID = "SELECT coalesce(max(id), 0) FROM eventlog_outbox"
 
@@ -65,12 +57,21 @@ class SqliteTable:
                     link.execute(read_schema("sqlite_outbox"))
                 self._exists = not link.is_open()
 
+    @property
+    def id(self) -> str:
+        return self._claim.detail
+
+    def stored_id(self, link: Link) -> str | None:
+        with link.transaction():
+            claim = claim_row(link).read()
+        return None if claim is None else claim.detail
+
     def open_reader(self, link: Link, position: str, *, adopts: bool) -> SqliteReader:
         path, owner = self._check_wal(link), self._log.native.lineage()
         if is_in_memory(owner):
             self._impatient(link)
         start = self._open(link, Position.parse(position), adopts=adopts, is_first=False)
-        if start.id == 0 and not is_in_memory(owner) and (deleted := link.execute(_COUNT_DELETED)[0][0]) > 0:
+        if start.id == 0 and not is_in_memory(owner) and (deleted := count_deleted(link)) > 0:
             logger.warning(
                 "this log has no position for %s, but its first %d rows are deleted; their events are missing here if "
                 "the log is new or was restored from a backup",
@@ -91,7 +92,7 @@ class SqliteTable:
         # This reads, so it comes second: after a read, SQLite does not wait for the write lock.
         if position.id > 0 and (yield statement(_CAN_DELETE, id=position.id)):
             owner, limit = self._log.native.lineage(), 1000 + len(rows)
-            yield statement(_DELETE, id=position.id, token=position.token, owner=owner, limit=limit)
+            yield statement(DELETE_RELAYED, id=position.id, token=position.token, owner=owner, limit=limit)
 
     def uncommitted(self, committed_id: int) -> Steps[list[Event]]:
         if not (yield statement("SELECT 1 FROM sqlite_master WHERE name = 'eventlog_outbox'")):
@@ -178,5 +179,5 @@ class SqliteTable:
 def _inspect(link: Link, knows_position: bool) -> TableState:
     if not TABLE.exists(link):
         return TableState(exists=False)
-    has_delivered = link.execute(_COUNT_DELETED)[0][0] > 0
+    has_delivered = count_deleted(link) > 0
     return TableState(exists=True, has_position=True, shows_other_log=has_delivered and not knows_position)

@@ -11,7 +11,7 @@ from eventlog._database.link import FatalError
 from eventlog._topics.log_state import LogState
 
 _STANDBY_SECONDS = 0.1
-_STANDBY_CHECK_SECONDS = 5.0
+_STANDBY_CHECK_SECONDS = 1.0
 _FIRST_BACKOFF_SECONDS = 0.05
 _LAST_BACKOFF_SECONDS = 10.0
 
@@ -48,6 +48,9 @@ class Transfer(Protocol):
 
     def wait(self, wake: int) -> None:
         """Returns when there may be more to move, when `wake` is readable, or after a short time."""
+
+    def table_id(self) -> str:
+        """Returns the ID that a relay reports, so that its standbys can compare their tables with its own."""
 
     def check_standby(self) -> None:
         """Called repeatedly while another runner has the name. Raises if that one cannot be doing this one's work."""
@@ -99,12 +102,12 @@ class Supervisor:
             with suppress(Exception):  # the connection is broken
                 self._transfer.close()
 
-    def leave(self) -> None:
+    def leave(self, *, keeps_report: bool = False) -> None:
         self.disconnect()
         member, self._member = self._member, None
         if member is not None:
             with suppress(Error):
-                member.close()
+                member.close(keeps_report)
 
     def _step(self) -> bool:
         if self._member is not None and not self._member.is_member():
@@ -148,12 +151,12 @@ class Supervisor:
         self._is_halted = isinstance(error, FatalError)
         self._set_error(error)
         if isinstance(error, StandAside):
-            self.leave()
+            self.leave(keeps_report=True)
         return self._backoff
 
     def _stand_by(self) -> None:
         if not self.is_standby:
-            self.error, self.is_standby, self._next_check = None, True, monotonic() + _STANDBY_CHECK_SECONDS
+            self.error, self.is_standby, self._next_check = None, True, 0.0
         if monotonic() >= self._next_check:
             try:
                 self._transfer.check_standby()
@@ -172,8 +175,9 @@ class Supervisor:
             )
         if self._member is not None:
             records = [(each.topic, each.partition, each.offset, each.tries) for each in self._transfer.failures()]
+            has_stopped = self._is_halted or isinstance(error, StandAside)
             with suppress(Error):  # the next step reports a failure of the log
-                self._member.report(self._kind, *_describe(error), self._is_halted, records)
+                self._member.report(self._kind, *_describe(error), has_stopped, records, self._transfer.table_id())
         self.error = error
 
 

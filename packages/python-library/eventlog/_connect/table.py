@@ -48,6 +48,13 @@ class Table(Protocol):
     def must_prepare(self) -> bool:
         """Whether to call `prepare` again before an `insert`."""
 
+    @property
+    def id(self) -> str:
+        """The random ID in the claim that `prepare` or `open_reader` has last found or taken, if any."""
+
+    def stored_id(self, link: Link) -> str | None:
+        """Reads the ID from the claim, whichever log it names."""
+
     def open_reader(self, link: Link, position: str, *, adopts: bool) -> TableReader: ...
 
     def insert(self, rows: Sequence[Event]) -> Steps[None]:

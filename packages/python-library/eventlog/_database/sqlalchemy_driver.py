@@ -11,6 +11,7 @@ from sqlalchemy import Connection, StaticPool
 from sqlalchemy.orm import Session
 from sqlalchemy.util import greenlet_spawn
 
+from eventlog._base.errors import Error
 from eventlog._database.driver import Driver
 from eventlog._database.kinds import DIALECTS
 from eventlog._database.link import ENDS_TRANSACTION, Link
@@ -102,6 +103,8 @@ class _SessionLink(Link):
 
     @contextmanager
     def _transaction(self, writes: bool) -> Iterator[None]:
+        if self._connection.invalidated:  # SQLAlchemy would reconnect, unknown to the watchdog
+            raise Error("the connection to the database was lost")
         self._outer = self._sync(self._connection.begin)
         # Depending on its mode, sqlite3 begins a transaction only at the first write, or never begins or ends one.
         is_explicit = self.dialect == "sqlite" and not self.is_open()

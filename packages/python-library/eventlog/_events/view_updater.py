@@ -100,6 +100,9 @@ class ViewUpdater:
         else:
             wait([wake, self._events.fileno()], self._next_check)
 
+    def table_id(self) -> str:
+        return ""
+
     def check_standby(self) -> None:
         pass  # the application has chosen the name
 

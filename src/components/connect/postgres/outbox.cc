@@ -146,6 +146,7 @@ class Outbox final : public SourceTask {
   }
 
   std::string_view Kind() const override { return "outbox"; }
+  std::string TableId() const override { return claim_.detail(); }
 
   void Initialize(const TaskContext& context) override {
     claim_.Request(internal::RequestOf(context, "outbox", name_.table, name_.table));

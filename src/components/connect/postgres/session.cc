@@ -35,6 +35,11 @@ WHERE usename = session_user AND $2 IN ('', pid::text)
        (starts_with(query, $1) AND state = 'active' AND
         wait_event_type IS DISTINCT FROM 'Client')))";
 
+// Behind a proxy, the server may never learn that a connection is broken, and would keep its locks.
+constexpr char kEndTransaction[] = R"(
+SELECT pg_terminate_backend(pid)::text FROM pg_stat_activity
+WHERE usename = session_user AND starts_with(query, $1) AND xact_start IS NOT NULL)";
+
 constexpr char kFindProcess[] = "SELECT pg_backend_pid()::text";
 
 }  // namespace
@@ -110,6 +115,9 @@ absl::Status Session::ConnectPoolable(const std::string& connection) {
   has_pooler_ = true;
   EVENTLOG_ASSIGN_OR_RETURN(const Result process, Query(kFindProcess));
   has_pooler_ = Field(process, 0, 0) != std::to_string(PQbackendPID(connection_.get()));
+  for (; !abandoned_.empty(); abandoned_.pop_back()) {
+    EVENTLOG_RETURN_IF_ERROR(Query(kEndTransaction, {abandoned_.back()}));
+  }
   return absl::OkStatus();
 }
 
@@ -284,7 +292,10 @@ absl::Status Session::Await(short events) {
     return End(absl::CancelledError("the statement was cancelled before PostgreSQL responded"));
   }
   if (now - last_alive_ < kIdleThreshold) return absl::OkStatus();
-  if (const absl::Status alive = CheckAlive(); !alive.ok()) return End(alive);
+  if (const absl::Status alive = CheckAlive(); !alive.ok()) {
+    abandoned_.push_back(tag_);
+    return End(alive);
+  }
   last_alive_ = clock->Monotonic();
   return absl::OkStatus();
 }

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -79,6 +80,8 @@ class Session {
   Connection connection_;
   std::string address_;  // the connection string
   std::string tag_;      // a comment before each statement, by which a probe finds it
+  // The tags of dead connections, whose transactions the next connection ends.
+  std::vector<std::string> abandoned_;
   bool has_pooler_ = false;
   int missed_probes_ = 0;  // consecutive probes that have not found the current statement
   // Why the session has ended. OK while it is connected.

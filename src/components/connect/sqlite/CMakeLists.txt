@@ -4,5 +4,5 @@ set(EVENTLOG_SQLITE3 $<IF:$<TARGET_EXISTS:SQLite3::SQLite3>,SQLite3::SQLite3,SQL
   CACHE INTERNAL "The libsqlite3 target")
 eventlog_connector(sqlite
   PACKAGES SQLite3 LIBRARIES ${EVENTLOG_SQLITE3}
-  SOURCES commit_watch.cc inbox.cc outbox.cc outbox_reader.cc outbox_source.cc outbox_table.cc
-          statement.cc view.cc)
+  SOURCES commit_watch.cc inbox.cc outbox.cc outbox_cleaner.cc outbox_reader.cc outbox_source.cc
+          outbox_table.cc statement.cc view.cc)

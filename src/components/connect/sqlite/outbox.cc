@@ -1,8 +1,10 @@
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/error.h"
 #include "base/validation_errors.h"
@@ -10,8 +12,10 @@
 #include "connect/source_transfer.h"
 #include "connect/sqlite/outbox_source.h"
 #include "connect/sqlite/statement.h"
+#include "eventlog/health.h"
 #include "eventlog/lineage.h"
 #include "eventlog/sqlite_outbox.h"
+#include "fmt/format.h"
 
 namespace eventlog::inline v1 {
 
@@ -54,13 +58,34 @@ absl::Status StartSource(internal::SharedLog* log, const SqliteOutboxOptions& op
   source->Initialize(context);
   const absl::Status started = source->Start(position);
   switch (ReasonOf(started)) {
-    case ErrorReason::kWrongLog:  // the connector reports it, and appends reach the table's log
-      return absl::OkStatus();
+    // The connector reports it, and appends reach the table's log. Those of a test must not.
+    case ErrorReason::kWrongLog:
+      return internal::IsMemoryOwner(context.lineage) ? started : absl::OkStatus();
     case ErrorReason::kDurableDataMissing:  // with standbys, only some workers would fail
       return options.standby ? absl::OkStatus() : absl::FailedPreconditionError(started.message());
     default:
       return started;
   }
+}
+
+// Fails if the relay that has the name works on another database, and so leaves this one's rows.
+absl::Status CheckSameTable(internal::SharedLog* log, const SqliteOutboxOptions& options) {
+  EVENTLOG_ASSIGN_OR_RETURN(const std::vector<RunnerHealth> runners, DescribeHealth(**log));
+  const auto relay = std::find_if(runners.begin(), runners.end(), [&options](const auto& each) {
+    return each.report.name == options.name && each.report.state == HealthReport::State::kRunning;
+  });
+  if (relay == runners.end() || relay->report.table_id.empty()) return absl::OkStatus();
+  EVENTLOG_ASSIGN_OR_RETURN(const sqlite::OutboxReader reader, sqlite::OutboxReader::Open(options));
+  sqlite::Schema schema(reader.database());
+  internal::Claim claim;
+  claim.Request({.kind = "outbox", .name = sqlite::kOutboxTable});
+  EVENTLOG_ASSIGN_OR_RETURN(const auto stored, claim.Read(schema));
+  if (stored.has_value() && stored->detail == relay->report.table_id) return absl::OkStatus();
+  return internal::MakeError(
+      ErrorReason::kGroupActive,
+      fmt::format("the relay {} is running on another database than {}; give the outbox of each "
+                  "database its own name",
+                  options.name, options.database));
 }
 
 // Claims the table before the first append, and lets Open report a restore.
@@ -70,6 +95,7 @@ absl::Status CheckDatabase(internal::SharedLog* log, const SqliteOutboxOptions& 
   absl::StatusOr<Consumer> name = (*log)->NewConsumer({.group = options.name});
   const bool is_standby = options.standby && ReasonOf(name.status()) == ErrorReason::kGroupActive;
   if (!is_standby) EVENTLOG_RETURN_IF_ERROR(name.status());
+  if (is_standby) EVENTLOG_RETURN_IF_ERROR(CheckSameTable(log, options));
   // A follower's position may be stale. Its connector checks the position at a promotion.
   if (is_standby || ReasonOf((*log)->CheckWritable()) == ErrorReason::kNotLeader) {
     return PrepareToAppend(log, options);

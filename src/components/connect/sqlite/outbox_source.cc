@@ -11,16 +11,15 @@
 namespace eventlog::inline v1::sqlite {
 namespace {
 
-constexpr absl::Duration kCleanupInterval = absl::Seconds(1);
-constexpr absl::Duration kCleanupBusyTimeout = absl::Milliseconds(20);
-constexpr int64_t kCleanupRows = 5'000;  // limits how long the cleanup holds the write lock
-
 absl::Duration Now() { return Clock::System()->Monotonic(); }
 
 }  // namespace
 
 OutboxSource::OutboxSource(SqliteOutboxOptions options, int64_t max_bytes, internal::EventFd wake)
-    : options_(std::move(options)), max_bytes_(max_bytes), commits_(std::move(wake)) {}
+    : options_(std::move(options)),
+      max_bytes_(max_bytes),
+      commits_(std::move(wake)),
+      cleaner_(options_.database, options_.delete_relayed) {}
 
 absl::Status OutboxSource::Start(std::string_view position) {
   EVENTLOG_ASSIGN_OR_RETURN(position_, OutboxPosition::FromText(position));
@@ -29,6 +28,7 @@ absl::Status OutboxSource::Start(std::string_view position) {
   is_started_ = true;
   context_.is_adopting = false;
   EVENTLOG_ASSIGN_OR_RETURN(const int64_t deleted, CountDeletedRows(reader_->database()));
+  cleaner_.Start(deleted, position_);
   warning_.clear();
   if (position_.id > 0 || deleted == 0 || internal::IsMemoryOwner(context_.lineage)) {
     return absl::OkStatus();
@@ -49,7 +49,7 @@ void OutboxSource::Stop() {
 }
 
 void OutboxSource::Disconnect() {
-  cleaner_.reset();
+  cleaner_.Disconnect();
   reader_.reset();
 }
 
@@ -79,7 +79,6 @@ absl::Status OutboxSource::ClaimTable() {
   const absl::Status checked = reader_->Check(position_);
   if (context_.is_adopting && ReasonOf(checked) == ErrorReason::kDurableDataMissing) {
     position_ = {};
-    cleaned_id_ = 0;
   } else {
     EVENTLOG_RETURN_IF_ERROR(checked);
   }
@@ -95,31 +94,19 @@ absl::Status OutboxSource::Poll(absl::Duration timeout, SourceRecords* out) {
       Disconnect();
       EVENTLOG_RETURN_IF_ERROR(OpenReader());
     }
-    EVENTLOG_RETURN_IF_ERROR(DeleteRelayedIfDue());
+    // The log has stored `position_`, because the connector restarts the source after a failure.
+    EVENTLOG_RETURN_IF_ERROR(cleaner_.DeleteIfDue(position_, context_.lineage));
     EVENTLOG_RETURN_IF_ERROR(reader_->Read(claim_, max_bytes_, &position_, out));
     absl::Duration left = end - Now();
     if (!commits_.is_watching()) left = std::min(left, options_.poll_interval);
     if (!out->records.empty() || left <= absl::ZeroDuration()) break;
     if (!commits_.Wait(left) || Now() >= end) break;
   }
+  if (out->caught_up && !out->records.empty()) {
+    EVENTLOG_RETURN_IF_ERROR(cleaner_.NoteLastBatch(reader_->database()));
+  }
   if (position_.id > 0 || has_stored_position_) out->position = position_.ToText();
   return absl::OkStatus();
-}
-
-// The log has stored `position_`, because the connector restarts the source after a failed write.
-absl::Status OutboxSource::DeleteRelayedIfDue() {
-  const bool is_due = position_.id - cleaned_id_ >= kCleanupRows || Now() >= next_cleanup_;
-  if (!options_.delete_relayed || position_.id == cleaned_id_ || !is_due) return absl::OkStatus();
-  next_cleanup_ = Now() + kCleanupInterval;
-  if (cleaner_ == nullptr) {
-    EVENTLOG_ASSIGN_OR_RETURN(
-        cleaner_, OpenDatabase(options_.database, SQLITE_OPEN_READWRITE, kCleanupBusyTimeout));
-  }
-  const absl::StatusOr<int64_t> deleted =
-      DeleteRowsBefore(cleaner_.get(), position_, context_.lineage, kCleanupRows);
-  if (absl::IsUnavailable(deleted.status())) return absl::OkStatus();  // another one is writing
-  if (deleted.ok() && *deleted < kCleanupRows) cleaned_id_ = position_.id;
-  return deleted.status();
 }
 
 }  // namespace eventlog::inline v1::sqlite

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "connect/sqlite/commit_watch.h"
+#include "connect/sqlite/outbox_cleaner.h"
 #include "connect/sqlite/outbox_reader.h"
 #include "eventlog/sqlite_outbox.h"
 
@@ -18,6 +19,7 @@ class OutboxSource final : public SourceTask {
   OutboxSource(SqliteOutboxOptions options, int64_t max_bytes, internal::EventFd wake);
 
   std::string_view Kind() const override { return "outbox"; }
+  std::string TableId() const override { return claim_.detail(); }
   void Initialize(const TaskContext& context) override { context_ = context; }
   absl::Status Start(std::string_view position) override;
   void Stop() override;
@@ -28,7 +30,6 @@ class OutboxSource final : public SourceTask {
   absl::Status OpenReader();
   absl::Status ClaimTable();
   void Disconnect();
-  absl::Status DeleteRelayedIfDue();
 
   const SqliteOutboxOptions options_;
   const int64_t max_bytes_;
@@ -37,12 +38,10 @@ class OutboxSource final : public SourceTask {
   bool is_started_ = false;
   CommitWatch commits_;
   std::optional<OutboxReader> reader_;
-  Database cleaner_;  // for delete_relayed
+  OutboxCleaner cleaner_;
   OutboxPosition position_;
   bool has_stored_position_ = false;  // if an adoption resets it, the log must store that
   std::string warning_;
-  int64_t cleaned_id_ = 0;  // the rows before this one are deleted
-  absl::Duration next_cleanup_ = -absl::InfiniteDuration();
 };
 
 }  // namespace eventlog::inline v1::sqlite
