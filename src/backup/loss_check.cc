@@ -244,8 +244,9 @@ bool WasRestoredBetween(const StoredBackup& previous, const StoredBackup& next) 
 }
 
 // Whether the backups are far enough apart that compaction may have removed a deleted key together
-// with its tombstone. Returns false if the log was restored in between: a deleted key then cannot
-// be distinguished from one that the restored log never had, so both count as lost.
+// with its tombstone, or retention may have thinned the topic. Returns false if the log was
+// restored in between: a deleted key then cannot be distinguished from one that the restored log
+// never had, so both count as lost.
 bool MayKeysVanish(int32_t topic_id, const StoredBackup& previous, const StoredBackup& next) {
   const Checkpoint& before = previous.metadata.checkpoint;
   const Checkpoint& now = next.metadata.checkpoint;
@@ -256,7 +257,10 @@ bool MayKeysVanish(int32_t topic_id, const StoredBackup& previous, const StoredB
     const CatalogTopic* const topic = FindCatalogTopic(backup->metadata.catalog, topic_id);
     if (topic == nullptr) continue;
     const auto config = FromConfigPairs(topic->partitions, topic->configs);
-    if (config.ok() && elapsed_ms >= config->delete_retention_ms) return true;
+    if (!config.ok()) continue;
+    const bool may_be_thinned =
+        config->cleanup_policy == CleanupPolicy::kDelete && config->retention_ms != kUnlimited;
+    if (may_be_thinned || elapsed_ms >= config->delete_retention_ms) return true;
   }
   return false;
 }

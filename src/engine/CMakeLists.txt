@@ -16,8 +16,9 @@ target_sources(eventlog_cold PRIVATE
   engine.cc engine_shared.cc log_options.cc
   append/disk_admission.cc append/write_kind.cc
   maintenance/checkpointer.cc maintenance/compactor.cc maintenance/eraser.cc
+  maintenance/expired_records.cc
   maintenance/retention_manager.cc maintenance/retention_rules.cc maintenance/seal_partitions.cc
-  maintenance/tombstone_readers.cc
+  maintenance/thinner.cc maintenance/tombstone_readers.cc
   queues/job_outcomes.cc queues/queues_jobs.cc
   storage/destroy.cc storage/locked_directory.cc storage/log_loader.cc storage/log_storage.cc
   storage/recovery.cc

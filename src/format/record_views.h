@@ -1,6 +1,7 @@
 // Makes views of a batch's records without copying them.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 #include <vector>
@@ -21,6 +22,12 @@ struct OffsetRange {
   int64_t begin = 0;
   int64_t end = 0;
 };
+
+// Returns the first of the sorted, disjoint ranges that contains or follows the offset.
+inline auto FirstEndingAfter(const std::vector<OffsetRange>& ranges, int64_t offset) {
+  return std::partition_point(ranges.begin(), ranges.end(),
+                              [offset](const OffsetRange& range) { return range.end <= offset; });
+}
 
 // Decodes records from *left, and stores a view of each record whose offset is in `range` in the
 // array [to, *to_end). Sets *to_end to the end of the stored views. Advances *left past the records

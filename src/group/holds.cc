@@ -7,6 +7,7 @@
 
 #include "catalog/topic_config.h"
 #include "eventlog/status_macros.h"
+#include "format/runner_notes.h"
 #include "group/subscription.h"
 
 namespace eventlog::inline v1::internal {
@@ -36,6 +37,18 @@ absl::StatusOr<std::vector<TopicPartitionOffset>> NotesToHold(
   return listed;
 }
 
+std::vector<std::pair<std::string, std::string>> DeclaredQueues(const OffsetStore& offsets) {
+  std::vector<std::pair<std::string, std::string>> queues;
+  for (const CommittedOffset& note : offsets.Notes()) {
+    const std::string& group = note.key.group;
+    if (note.key.topic.starts_with(kHoldsNote) && offsets.Committed(group).empty() &&
+        !offsets.Committed({group, std::string(kHealthNote), 0}).has_value()) {
+      queues.emplace_back(group, note.key.topic.substr(kHoldsNote.size()));
+    }
+  }
+  return queues;
+}
+
 bool HoldsTombstones(const TopicConfig& config) {
   return config.cleanup_policy != CleanupPolicy::kDelete &&
          config.max_compaction_lag_ms == kUnlimited;
@@ -49,6 +62,16 @@ Holds::Holds(const OffsetStore* offsets, const ShareGroups* shares)
 std::vector<Holder> Holds::Of(const HeldTopic& topic) const {
   std::map<std::string, bool> groups;
   for (const std::string& group : topic.config->retain_for_groups) groups.emplace(group, true);
+  if (groups.erase(std::string(kAllGroups)) > 0) {
+    for (int32_t partition = 0; partition < topic.config->partitions; ++partition) {
+      for (const CommittedOffset& offset : offsets_->CommittedIn(topic.name, partition)) {
+        groups.emplace(offset.key.group, false);
+      }
+      for (const auto& queue : shares_->QueuesOf(topic.id, partition)) {
+        groups.emplace(queue->key.group, false);
+      }
+    }
+  }
   for (const CommittedOffset& note : notes_) {
     const std::string held = note.key.topic.substr(kHoldsNote.size());
     if (note.value.metadata != topic.name && Subscription({&held, 1}).Includes(topic.name)) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -21,10 +22,17 @@ struct TopicConfig;
 // The `offset` of a change that deletes a note (see offset_commit.h).
 inline constexpr int64_t kDeletesNote = -1;
 
+// In retain.for.groups: every group that has an offset in the topic holds it.
+inline constexpr std::string_view kAllGroups = "*";
+
 // Returns the changes to the group's current `notes` that establish a hold, which are none if it
 // exists. InvalidArgument (kInvalidOption).
 absl::StatusOr<std::vector<TopicPartitionOffset>> NotesToHold(
     const HoldOptions& options, absl::Span<const TopicPartitionOffset> notes);
+
+// Returns the groups and topics of the queues, even if no worker has run yet: the holds of groups
+// that have no offsets and are not connectors or other runners.
+std::vector<std::pair<std::string, std::string>> DeclaredQueues(const OffsetStore& offsets);
 
 // Whether compaction keeps tombstones and superseded records for the groups that hold the topic.
 bool HoldsTombstones(const TopicConfig& config);

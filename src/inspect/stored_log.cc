@@ -164,7 +164,11 @@ absl::StatusOr<StoredLog::Groups> StoredLog::ReadGroups() const {
 absl::StatusOr<StoredLog::Queues> StoredLog::ReadQueues() const {
   internal::OffsetStore offsets;
   internal::ShareGroups groups(&offsets);
+  EVENTLOG_RETURN_IF_ERROR(LoadOffsets(&offsets, /*applies_deletions=*/true));
   EVENTLOG_RETURN_IF_ERROR(LoadShares(&groups));
+  for (const auto& [group, name] : internal::DeclaredQueues(offsets)) {
+    if (const auto topic = FindTopic(name); topic.ok()) groups.Open({group, (*topic)->id, 0});
+  }
   return DescribeQueues(&groups);
 }
 

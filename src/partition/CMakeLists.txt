@@ -6,5 +6,6 @@ target_sources(eventlog PRIVATE
   tail.cc sealing.cc unsynced_files.cc)
 target_sources(eventlog_cold PRIVATE
   append_pause.cc compaction.cc encoded_batch.cc partition_recovery.cc partition_replace.cc
-  partition_retention.cc key_summaries.cc record_removal.cc restore_gap.cc segment_repair.cc)
+  partition_retention.cc key_summaries.cc record_removal.cc restore_gap.cc segment_repair.cc
+  thinning.cc)
 eventlog_optional_sources(key_candidates.cc selector_search.cc)

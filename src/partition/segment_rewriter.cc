@@ -149,6 +149,10 @@ absl::Status SegmentRewriter::TakeMarker(const StoredBatch& batch) {
 // --- selecting the records to keep
 
 bool SegmentRewriter::IsSuperseded(int64_t offset) {
+  if (rules_.only != nullptr) {
+    const auto range = FirstEndingAfter(*rules_.only, offset);
+    return range == rules_.only->end() || range->begin > offset;
+  }
   const std::vector<uint32_t>& superseded = sources_[current_].superseded;
   const int64_t delta = offset - source().base_offset();
   while (next_superseded_ < superseded.size() && superseded[next_superseded_] < delta) {
@@ -159,6 +163,7 @@ bool SegmentRewriter::IsSuperseded(int64_t offset) {
 
 // Whether any superseded record that has not been processed yet is below `end_offset`.
 bool SegmentRewriter::HasSuperseded(int64_t end_offset) const {
+  if (rules_.only != nullptr) return true;
   const std::vector<uint32_t>& superseded = sources_[current_].superseded;
   return next_superseded_ < superseded.size() &&
          superseded[next_superseded_] < end_offset - source().base_offset();

@@ -26,6 +26,7 @@
 #include "eventlog/options.h"
 #include "format/record.h"
 #include "format/record_batch.h"
+#include "format/record_views.h"
 #include "io/file_cache.h"
 #include "segment/segment.h"
 #include "segment/segment_draft.h"
@@ -60,6 +61,8 @@ struct RewriteRules {
   // their keys, because that value would reappear.
   bool drop_tombstones = false;
   TombstoneGuard* guard = nullptr;  // if null, no expired tombstone is kept
+  // If set, it replaces RewriteSource::superseded: only these sorted, disjoint offsets are kept.
+  const std::vector<OffsetRange>* only = nullptr;
 };
 
 struct RewriteStats {

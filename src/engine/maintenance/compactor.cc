@@ -58,10 +58,13 @@ int64_t FirstHeldOffset(const Holds& holds, const OpenTopics& topics, const Part
 }  // namespace
 
 Compactor::Compactor(const CompactorEnvironment& environment)
-    : environment_(environment), task_(environment_.scheduler->Add([this] { DoStep(); })) {}
+    : environment_(environment),
+      task_(environment_.scheduler->Add([this] { DoStep(); })),
+      thinner_({environment.topics, environment.time, environment.storage,
+                environment.tombstones.shares}) {}
 
 void Compactor::Start(const std::shared_ptr<Partition>& partition, std::optional<int64_t> end) {
-  running_ = nullptr;  // destroy it first: it may be compacting the same partition
+  End();  // first, because it may be rewriting the same partition
   const PartitionName& name = partition->name();
   readers_ = std::make_shared<TombstoneReaders>(
       environment_.tombstones,
@@ -74,6 +77,7 @@ void Compactor::Start(const std::shared_ptr<Partition>& partition, std::optional
 void Compactor::End() {
   running_.reset();
   readers_.reset();
+  thinner_.Stop();
 }
 
 void Compactor::RollOverdueSegments() {
@@ -102,6 +106,7 @@ void Compactor::StartIfDue() {
     if (environment_.time->WithGaps(lag_ms) > lag_ms) continue;  // the records may be younger
     return Start(partition, end);
   }
+  thinner_.StartIfDue(*environment_.tombstones.groups->store());
 }
 
 absl::Duration Compactor::DelayAfterStep() {
@@ -121,7 +126,12 @@ std::shared_ptr<TombstoneReaders> Compactor::StepInBackground() {
   if (environment_.health->poisoned()) return nullptr;
   FairMutexLock lock(&mutex_);
   if (is_called_) return nullptr;
-  if (running_ == nullptr) StartIfDue();
+  if (running_ == nullptr && !thinner_.is_running()) StartIfDue();
+  if (thinner_.is_running()) {
+    thinner_.Step(kStepBytes);
+    environment_.scheduler->Schedule(task_, DelayAfterStep());
+    return nullptr;
+  }
   if (running_ == nullptr) {
     credit_bytes_ = -1;
     return nullptr;

@@ -1,4 +1,5 @@
 // Compacts topics, either incrementally on the background thread or synchronously for a caller.
+// In the background, it also runs the Thinner, which must not rewrite segments concurrently.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +18,7 @@
 #include "engine/maintenance/checkpointer.h"
 #include "engine/maintenance/eraser.h"
 #include "engine/maintenance/scheduler.h"
+#include "engine/maintenance/thinner.h"
 #include "engine/maintenance/tombstone_readers.h"
 #include "engine/storage/log_storage.h"
 #include "engine/topics/open_topics.h"
@@ -80,6 +82,7 @@ class Compactor {
   FairMutex mutex_;                // one step at a time
   std::shared_ptr<TombstoneReaders> readers_ ABSL_GUARDED_BY(mutex_);  // the guard of running_
   std::unique_ptr<Compaction> running_ ABSL_GUARDED_BY(mutex_);        // null if idle
+  Thinner thinner_ ABSL_GUARDED_BY(mutex_);         // runs only while running_ is null
   bool is_called_ ABSL_GUARDED_BY(mutex_) = false;  // running_ was started by Compact()
   // The bytes that the background thread may compact without a delay. Negative while it is idle.
   int64_t credit_bytes_ ABSL_GUARDED_BY(mutex_) = -1;

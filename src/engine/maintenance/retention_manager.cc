@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/maintenance/retention_rules.h"
+#include "engine/maintenance/expired_records.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
@@ -31,27 +31,6 @@ int64_t StartOfLast(const Partition& partition, int64_t max_bytes) {
     bytes -= segments[first]->end_position();
   }
   return segments.empty() ? 0 : segments[first]->base_offset();
-}
-
-// Returns the log start offset that the limits allow if no group holds the records.
-absl::StatusOr<int64_t> ExpiredBelow(Partition* partition, const RetentionLimits& limits,
-                                     int64_t now_ms) {
-  const RetentionView view = partition->retention_view();
-  std::vector<RetainedPartition::Segment> segments;
-  for (const auto& segment : view.segments) {
-    segments.push_back({segment->base_offset(), segment->end_position()});
-  }
-  return RetainedFrom(limits, now_ms,
-                      {segments, view.log_start, view.high_watermark, view.newest_append_ms},
-                      [&](std::size_t i) -> absl::StatusOr<int64_t> {
-                        auto created_ms = view.segments[i]->CreatedMs();
-                        partition->RecordCorruption(created_ms.status());
-                        // If the segment header is corrupt, return 0 for an unknown creation time.
-                        // Retention then uses the creation time of a later segment. `eventlog
-                        // verify` reports the corruption.
-                        if (IsDamage(created_ms.status())) return 0;
-                        return created_ms;
-                      });
 }
 
 }  // namespace
@@ -154,15 +133,12 @@ absl::StatusOr<RetentionManager::Deletion> RetentionManager::Plan(
     std::shared_ptr<Partition> partition, const Holds& holds, const HeldTopic& topic,
     absl::Span<const Holder> holders) const {
   const TopicConfig& config = *topic.config;
-  const int64_t now_ms = environment_.time->NowMs();
-  const int64_t retention_ms = config.retention_ms == kUnlimited
-                                   ? kUnlimited
-                                   : environment_.time->WithGaps(config.retention_ms);
-  EVENTLOG_ASSIGN_OR_RETURN(int64_t by_time,
-                            ExpiredBelow(partition.get(), {.retention_ms = retention_ms}, now_ms));
+  const LogTime& time = *environment_.time;
+  EVENTLOG_ASSIGN_OR_RETURN(
+      int64_t by_time, ExpiredBelow(partition.get(), {.retention_ms = config.retention_ms}, time));
   EVENTLOG_ASSIGN_OR_RETURN(
       int64_t by_size,
-      ExpiredBelow(partition.get(), {.retention_bytes = config.retention_bytes}, now_ms));
+      ExpiredBelow(partition.get(), {.retention_bytes = config.retention_bytes}, time));
   const int64_t expired_by_time = by_time;
   const int64_t expired = std::max(by_time, by_size);
   const int64_t start = partition->log_start_offset();

@@ -9,9 +9,23 @@
 #include "eventlog/errors.h"
 #include "eventlog/status_macros.h"
 #include "format/transactions.h"
+#include "group/holds.h"
 #include "kafka/topics/topic_access.h"
 
 namespace eventlog::inline v1::kafka {
+namespace {
+
+GroupDescription QueueWithoutWorkers(const std::string& group, const internal::TopicState& jobs) {
+  GroupDescription description = {.name = group};
+  for (const auto& partition : jobs.partitions()) {
+    const int64_t start = partition->log_start_offset();
+    description.partitions.push_back({{*jobs.name(), partition->name().identity.partition, start},
+                                      partition->high_watermark() - start});
+  }
+  return description;
+}
+
+}  // namespace
 
 std::string ConsoleLog::Name() const {
   return engine_->options().memory ? "" : engine_->options().directory;
@@ -63,6 +77,16 @@ absl::StatusOr<std::vector<ConsoleLog::Group>> ConsoleLog::Groups() {
     const bool is_queue = !engine_->shares()->CheckHasOffsets(name).ok();
     groups.push_back({*std::move(description), is_active, is_queue});
   }
+  for (const auto& [name, topic] : internal::DeclaredQueues(*engine_->offsets())) {
+    const auto is_it = [&name = name](const Group& group) {
+      return group.description.name == name;
+    };
+    const auto jobs = engine_->topics().Find(topic);
+    if (!jobs.ok() || std::any_of(groups.begin(), groups.end(), is_it)) continue;
+    groups.push_back({QueueWithoutWorkers(name, **jobs), /*is_active=*/false, /*is_queue=*/true});
+  }
+  std::sort(groups.begin(), groups.end(),
+            [](const Group& a, const Group& b) { return a.description.name < b.description.name; });
   return groups;
 }
 
