@@ -26,8 +26,8 @@ struct DeadJobsOptions {
 
 // A job in a dead-letter topic.
 struct DeadJob {
-  // Its state is kDead, and its outcome is the reason. If the group records no outcomes and the
-  // job's own record has been deleted, the ID is that of the dead letter.
+  // Its state is kDead, and its outcome is the reason. If the job's topic has been deleted, the ID
+  // is that of the dead letter.
   JobDescription job = {};
   std::string topic = {};    // the job's topic
   std::string details = {};  // see ShareConsumer::Reject
@@ -45,8 +45,8 @@ struct DeadJob {
 // listed in the topic RemovalsTopicOf(name) until it can be deleted. A consumer of the
 // dead-letter topic still receives it, but this class and Redrive skip it.
 //
-// All methods block, and read the dead-letter topic, so their cost grows with its size. Their
-// errors are InvalidArgument (kInvalidOption: the group has no name, or the log is a Kafka
+// All methods block. They find a job through the group's index, the topic "<group>.job-index".
+// Their errors are InvalidArgument (kInvalidOption: the group has no name, or the log is a Kafka
 // cluster), and those of Consumer::Poll. Without a dead-letter topic, there are no dead jobs.
 class DeadJobs {
  public:
@@ -62,7 +62,8 @@ class DeadJobs {
                                                           std::string_view after = {}) const;
   // NotFound (kUnknownJob).
   [[nodiscard]] absl::StatusOr<DeadJob> Find(std::string_view id) const;
-  // Returns the number of dead jobs.
+  // Returns the number of dead jobs. Reads them only if they may share their topic with others:
+  // it is not the group's default one, or `topic` selects one of several topics of the group.
   [[nodiscard]] absl::StatusOr<int64_t> Count() const;
 
   // Appends the jobs to their topics again, as Redrive does. Each is appended exactly once, but

@@ -19,12 +19,12 @@ namespace internal {
 class JobQueueState;
 }  // namespace internal
 
-// The state of a job in one share group. The last three require an outcome (see JobQueue).
+// The state of a job in one share group. kDone and kCancelled require an outcome (see JobQueue).
 enum class JobState : int32_t {
   kDelayed = 0,    // its timestamp is in the future, or its retry backoff has not elapsed
   kWaiting = 1,    // the next free worker can receive it
   kRunning = 2,    // a worker holds it
-  kFinished = 3,   // it is never delivered again, and no outcome was recorded
+  kFinished = 3,   // it is never delivered again, is not dead, and has no outcome
   kDone = 4,       // a worker has accepted it
   kDead = 5,       // it is in the dead-letter topic
   kCancelled = 6,  // JobQueue::Cancel or Purge has finished it
@@ -71,13 +71,12 @@ struct JobFilter {
 //
 // A job's ID is a string of at most 63 ASCII characters. It consists of the topic ID, the
 // partition, the offset and the leader epoch. It therefore never refers to another job that reuses
-// the offset after a restore, a power loss or the recreation of the topic.
+// the offset after a restore, a power loss or the recreation of the topic. A Redrive preserves it.
 //
 // A group records outcomes if the topic OutcomeTopicOf(group) exists. The write that dead-letters
 // or cancels a job then appends a record to that topic. Its key is the job's ID, its header
 // kStateHeader is the JobStateName, and its value is the reason. To store a result, append such a
-// record with the state "done" in the Write that accepts the job. In such a group, a job keeps its
-// ID across a Redrive.
+// record with the state "done" in the Write that accepts the job.
 //
 // Errors of every method that returns a Status, in addition to its own: FailedPrecondition
 // (kClosed, kForked, as for Topic); NotFound (kUnknownTopic: the topic was deleted); DataLoss
@@ -92,6 +91,9 @@ class JobQueue {
   static constexpr std::string_view kImmediateHeader = "__job.now";
   // Returns the group's name followed by ".job-outcomes".
   [[nodiscard]] static std::string OutcomeTopicOf(std::string_view group);
+  // Returns the key under which Topic::Latest and Topic::History find the group's redriven jobs
+  // that have the key `key`. Under their own key, lookups find only the originals.
+  [[nodiscard]] static std::string RedrivenKeyOf(std::string_view group, std::string_view key);
 
   // The group need not exist yet; all records are unfinished jobs then. InvalidArgument
   // (kInvalidOption: the group has no name, or the topic belongs to a Kafka cluster);
@@ -105,15 +107,20 @@ class JobQueue {
   // Returns the ID of the job at a position, such as the one that an append has returned. NotFound
   // (kUnknownPartition; kUnknownJob: there is no such record).
   [[nodiscard]] absl::StatusOr<std::string> IdAt(int32_t partition, int64_t offset) const;
+  // Returns the job at a position as a worker receives it. Unlike a Consumer, this also finds a
+  // redriven job. Same errors as IdAt.
+  [[nodiscard]] absl::StatusOr<Record> RecordAt(int32_t partition, int64_t offset) const;
 
   // Returns the state of a job. InvalidArgument (kInvalidOption: the ID is malformed); NotFound
   // (kUnknownJob: the ID belongs to another topic, or both the job and its outcome are gone).
   [[nodiscard]] absl::StatusOr<JobDescription> Describe(std::string_view id) const;
-  // Returns unfinished jobs, ordered by partition and offset. To obtain their contents, read the
-  // records at those positions. InvalidArgument (kInvalidOption).
+  // Returns unfinished jobs, ordered by partition and offset. RecordAt returns their contents.
+  // InvalidArgument (kInvalidOption).
   [[nodiscard]] absl::StatusOr<std::vector<JobDescription>> List(
       const JobFilter& filter = {}) const;
-  // Counts the unfinished jobs. It reads their timestamps, so its cost grows with their number.
+  // Counts the unfinished jobs. Of a long backlog, it reads only the segments with delayed jobs,
+  // unless the partition has transactions or was compacted. The count then includes the jobs that
+  // were redriven for other groups, until a worker passes them.
   [[nodiscard]] absl::StatusOr<JobCounts> Count() const;
 
   // Cancels a delayed or waiting job, as durably as ShareConsumer::Accept. Returns false if the job

@@ -32,9 +32,10 @@ struct RedriveCounts {
   int64_t kept = 0;   // still in the dead-letter topic
 };
 
-// Appends each current dead letter to its original topic and partition, with its original timestamp
-// and headers, and deletes it from the dead-letter topic. Every consumer of the original topic
-// receives the new record. If the group records outcomes, the job keeps its ID (see JobQueue).
+// Appends each current dead letter to its original topic, with its original timestamp and headers,
+// and deletes it from the dead-letter topic. A job of a work queue reaches only that queue, and
+// keeps its ID (see JobQueue). A dead letter that the application or a streams application has
+// written, or one in a Kafka cluster, reaches every consumer of its topic.
 //
 //     EVENTLOG_ASSIGN_OR_RETURN(auto counts, eventlog::Redrive(&log, {.group = "packers"}));
 //     if (counts.kept > 0) return absl::AbortedError("some dead letters remain");

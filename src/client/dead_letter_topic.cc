@@ -2,30 +2,34 @@
 
 #include <algorithm>
 
+#include "client/existing_topic.h"
 #include "client/handle_access.h"
-#include "engine/queues/job_outcomes.h"
+#include "engine/queues/job_index.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/dead_jobs.h"
 #include "eventlog/status_macros.h"
 
 namespace eventlog::inline v1::internal {
 
-absl::StatusOr<Topic> OpenExistingTopic(Log* log, std::string_view name) {
-  EVENTLOG_RETURN_IF_ERROR(log->DescribeTopic(name).status());
-  return log->OpenTopic(name);
-}
-
 absl::Status DeadLetterTopic::Load() {
   if (ClusterOf(HandleAccess::State(topic_)) != nullptr) return absl::OkStatus();
   EVENTLOG_ASSIGN_OR_RETURN(redriven_, log_->CommittedOffsets(group()));
-  absl::StatusOr<Topic> removals =
-      OpenExistingTopic(log_, DeadJobs::RemovalsTopicOf(topic_.name()));
-  if (ReasonOf(removals.status()) == ErrorReason::kUnknownTopic) return absl::OkStatus();
-  EVENTLOG_ASSIGN_OR_RETURN(removals_, std::move(removals));
-  return Read(*removals_, [this](const RecordView& removal) {
+  return LoadRemovals();
+}
+
+absl::Status DeadLetterTopic::LoadRemovals() {
+  EVENTLOG_ASSIGN_OR_RETURN(removals_, FindTopic(log_, DeadJobs::RemovalsTopicOf(topic_.name())));
+  if (!removals_.has_value()) return absl::OkStatus();
+  if (HandleAccess::State(*removals_)->has_key_index()) {
+    EVENTLOG_ASSIGN_OR_RETURN(const Watermarks ends, removals_->GetWatermarks(0));
+    looks_up_removals_ = ends.log_start_offset < ends.high_watermark;
+    return absl::OkStatus();
+  }
+  const auto add = [this](const RecordView& removal) {
     removed_.emplace(removal.key());
     return true;
-  });
+  };
+  return Read(*removals_, 0, 0, add).status();
 }
 
 std::string DeadLetterTopic::IdOf(const RecordView& letter) const {
@@ -34,44 +38,30 @@ std::string DeadLetterTopic::IdOf(const RecordView& letter) const {
       .ToString();
 }
 
-bool DeadLetterTopic::IsRemoved(const RecordView& letter) const {
+absl::StatusOr<bool> DeadLetterTopic::IsRemoved(const RecordView& letter) const {
   const auto has_passed = [&letter](const TopicPartitionOffset& next) {
     return next.partition == letter.partition() && next.offset > letter.offset();
   };
-  return std::any_of(redriven_.begin(), redriven_.end(), has_passed) ||
-         (!removed_.empty() && removed_.contains(IdOf(letter)));
+  if (std::any_of(redriven_.begin(), redriven_.end(), has_passed)) return true;
+  if (!looks_up_removals_) return !removed_.empty() && removed_.contains(IdOf(letter));
+  EVENTLOG_ASSIGN_OR_RETURN(const Record removal, removals_->Latest(IdOf(letter)));
+  return removal.value.has_value();
 }
 
-absl::Status DeadLetterTopic::Read(Visitor visit, std::string_view first) const {
-  const absl::StatusOr<JobId> id = JobId::Parse(first);
-  if (!id.ok() || id->topic_id != JobId::Of(*HandleAccess::State(topic_), 0, {}).topic_id) {
-    return Read(topic_, visit);
-  }
-  const absl::StatusOr<Watermarks> ends = topic_.GetWatermarks(id->partition);
-  const int64_t offset = id->position.offset;
-  if (!ends.ok() || offset < ends->log_start_offset || offset >= ends->high_watermark) {
-    return Read(topic_, visit);
-  }
-  return Read(topic_, id->partition, visit, offset).status();
-}
-
-absl::Status DeadLetterTopic::Read(const Topic& topic, Visitor visit) const {
-  for (int32_t partition = 0; partition < topic.partitions(); ++partition) {
-    EVENTLOG_ASSIGN_OR_RETURN(const bool continues, Read(topic, partition, visit));
-    if (!continues) break;
-  }
-  return absl::OkStatus();
-}
-
-absl::StatusOr<bool> DeadLetterTopic::Read(const Topic& topic, int32_t partition, Visitor visit,
-                                           std::optional<int64_t> from) const {
-  EVENTLOG_ASSIGN_OR_RETURN(
-      Consumer consumer, log_->NewConsumer({.assignment = {{std::string(topic.name()), partition}},
-                                            .until = OffsetSpec::Latest(),
-                                            .auto_offset_reset = AutoOffsetReset::kEarliest}));
-  if (from.has_value()) {
-    EVENTLOG_RETURN_IF_ERROR(
-        consumer.Seek({std::string(topic.name()), partition}, OffsetSpec::At(*from)));
+absl::StatusOr<bool> DeadLetterTopic::Read(const Topic& topic, int32_t partition, int64_t from,
+                                           Visitor visit) const {
+  constexpr int32_t kRecordsPerPoll = 16;  // most visitors need few
+  const TopicPartition assigned = {std::string(topic.name()), partition};
+  EVENTLOG_ASSIGN_OR_RETURN(const Watermarks ends, topic.GetWatermarks(partition));
+  if (from >= ends.high_watermark) return true;
+  EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer,
+                            log_->NewConsumer({.assignment = {assigned},
+                                               .until = OffsetSpec::Latest(),
+                                               .auto_offset_reset = AutoOffsetReset::kEarliest,
+                                               .max_poll_records = kRecordsPerPoll}));
+  if (from > ends.log_start_offset) {
+    const absl::Status sought = consumer.Seek(assigned, OffsetSpec::At(from));
+    if (ReasonOf(sought) != ErrorReason::kBelowLogStart) EVENTLOG_RETURN_IF_ERROR(sought);
   }
   ConsumerRecords records;
   do {
@@ -84,11 +74,43 @@ absl::StatusOr<bool> DeadLetterTopic::Read(const Topic& topic, int32_t partition
   return true;
 }
 
+absl::StatusOr<std::pair<int64_t, int64_t>> DeadLetterTopic::BoundsOf(int32_t partition) const {
+  EVENTLOG_ASSIGN_OR_RETURN(const Watermarks ends, topic_.GetWatermarks(partition));
+  int64_t begin = ends.log_start_offset;
+  for (const TopicPartitionOffset& next : redriven_) {
+    if (next.partition == partition) begin = std::max(begin, next.offset);
+  }
+  return std::pair(std::min(begin, ends.high_watermark), ends.high_watermark);
+}
+
+absl::StatusOr<int64_t> DeadLetterTopic::CountOffsets() const {
+  int64_t count = 0;
+  std::vector<std::pair<int64_t, int64_t>> bounds;
+  for (int32_t partition = 0; partition < topic_.partitions(); ++partition) {
+    EVENTLOG_ASSIGN_OR_RETURN(bounds.emplace_back(), BoundsOf(partition));
+    count += bounds.back().second - bounds.back().first;
+  }
+  if (!removals_.has_value()) return count;
+  const std::string topic_id = JobId::Of(*HandleAccess::State(topic_), 0, {}).topic_id;
+  const auto subtract = [&](const RecordView& removal) {
+    const absl::StatusOr<JobId> id = JobId::Parse(removal.key());
+    if (!id.ok() || id->topic_id != topic_id) return true;
+    const auto number = static_cast<std::size_t>(id->partition);
+    if (number < bounds.size() && id->position.offset >= bounds[number].first) --count;
+    return true;
+  };
+  EVENTLOG_RETURN_IF_ERROR(Read(*removals_, 0, 0, subtract));
+  return count;
+}
+
 absl::Status DeadLetterTopic::Remove(const RecordView& letter, WriteBatch* batch) {
   if (!removals_.has_value()) {
-    EVENTLOG_ASSIGN_OR_RETURN(removals_, log_->OpenTopic(DeadJobs::RemovalsTopicOf(topic_.name())));
+    TopicOptions options = LookupTopicOptions();
+    options.durability.reset();  // a discard writes nothing else
+    EVENTLOG_ASSIGN_OR_RETURN(removals_,
+                              log_->OpenTopic(DeadJobs::RemovalsTopicOf(topic_.name()), options));
   }
-  batch->Append(*removals_, {.key = *removed_.insert(IdOf(letter)).first, .value = ""});
+  batch->Append(*removals_, {.key = IdOf(letter), .value = ""});
   return absl::OkStatus();
 }
 
@@ -100,14 +122,15 @@ absl::Status DeadLetterTopic::DeleteWhile(const Topic& topic, Visitor is_obsolet
       if (deletes.value_or(false)) end = record.offset() + 1;
       return deletes;
     };
-    EVENTLOG_RETURN_IF_ERROR(Read(topic, partition, advance).status());
+    EVENTLOG_RETURN_IF_ERROR(Read(topic, partition, 0, advance).status());
     if (end > 0) EVENTLOG_RETURN_IF_ERROR(topic.DeleteRecords(partition, end));
   }
   return absl::OkStatus();
 }
 
-absl::Status DeadLetterTopic::DeleteRemoved() const {
+absl::Status DeadLetterTopic::DeleteRemoved() {
   if (!removals_.has_value()) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(LoadRemovals());
   EVENTLOG_RETURN_IF_ERROR(
       DeleteWhile(topic_, [this](const RecordView& letter) { return IsRemoved(letter); }));
   const std::string topic_id = JobId::Of(*HandleAccess::State(topic_), 0, {}).topic_id;

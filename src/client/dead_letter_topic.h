@@ -15,9 +15,6 @@
 
 namespace eventlog::inline v1::internal {
 
-// Unlike Log::OpenTopic, never creates the topic.
-absl::StatusOr<Topic> OpenExistingTopic(Log* log, std::string_view name);
-
 // A record is *removed* if a killed redrive has passed it, or if the removals topic has a record
 // whose key is its ID. Not thread-safe.
 class DeadLetterTopic {
@@ -31,33 +28,40 @@ class DeadLetterTopic {
   const Topic& topic() const { return topic_; }
   // The exclusive group of everything that removes records. It stores the position of a redrive.
   std::string group() const { return std::string(topic_.name()) + ".redrive"; }
-  // Reads which records are removed. To remove more, join group() first.
+  // Call it before the other methods. To remove records, join group() first.
   absl::Status Load();
   // Returns the ID of a record as if it were a job.
   std::string IdOf(const RecordView& letter) const;
-  bool IsRemoved(const RecordView& letter) const;
-  // Visits all records, including removed ones, by partition and offset.
-  // If `first` is the ID of one of them, visits only its partition, from that record on.
-  absl::Status Read(Visitor visit, std::string_view first = {}) const;
+  absl::StatusOr<bool> IsRemoved(const RecordView& letter) const;
+  // Visits a partition's records from an offset on, including removed ones. Returns whether it has
+  // reached the end.
+  absl::StatusOr<bool> Read(int32_t partition, int64_t from, Visitor visit) const {
+    return Read(topic_, partition, from, visit);
+  }
+  // Returns the number of offsets whose records are not removed. Reads only the removals.
+  absl::StatusOr<int64_t> CountOffsets() const;
 
-  // Adds the removal of a record to a write. After a failed write, this object must not be used.
+  // Adds the removal of a record to a write.
   absl::Status Remove(const RecordView& letter, WriteBatch* batch);
   // Deletes the removed records at the start of each partition, and the records that list them.
-  absl::Status DeleteRemoved() const;
+  absl::Status DeleteRemoved();
   // Deletes records from the start of each partition as long as `deletes` returns true.
   absl::Status DeleteLeading(Visitor deletes) const { return DeleteWhile(topic_, deletes); }
 
  private:
-  absl::Status Read(const Topic& topic, Visitor visit) const;
-  // Returns whether it has reached the end of the partition.
-  absl::StatusOr<bool> Read(const Topic& topic, int32_t partition, Visitor visit,
-                            std::optional<int64_t> from = {}) const;
+  absl::Status LoadRemovals();
+  // Returns the first offset that is neither deleted nor passed by a redrive, and the end.
+  absl::StatusOr<std::pair<int64_t, int64_t>> BoundsOf(int32_t partition) const;
+  absl::StatusOr<bool> Read(const Topic& topic, int32_t partition, int64_t from,
+                            Visitor visit) const;
   // Deletes records from the start of each partition as long as `is_obsolete` returns true.
   absl::Status DeleteWhile(const Topic& topic, Visitor is_obsolete) const;
 
   Log* log_;
   Topic topic_;
   std::optional<Topic> removals_;
+  bool looks_up_removals_ = false;  // removals_ has records and a key index
+  // All keys of removals_, if version 0.2.0 has created that topic without a key index.
   std::set<std::string, std::less<>> removed_;
   std::vector<TopicPartitionOffset> redriven_;  // the position of a redrive
 };

@@ -17,6 +17,7 @@ absl::Status WriteDeadLetter(Queues* queues, const HeldRecord& held, std::string
   std::vector<RecordView> views;
   RecordPins pins;
   PartitionFetcher lookup(held.topic, held.queue->key.partition);
+  lookup.SetShareGroup(&held.queue->key.group);
   lookup.SetPosition(held.offset);
   lookup.SetUntil(held.offset + 1);
   const absl::Status read = lookup.Fetch({1, kReadBytes, nullptr}, &views, &pins).status();

@@ -4,6 +4,7 @@
 
 #include "base/callback_scope.h"
 #include "base/error.h"
+#include "format/addressed_key.h"
 #include "format/record_views.h"
 #include "format/records_access.h"
 
@@ -43,6 +44,25 @@ void AppendCopies(const Wanted& wanted, absl::Span<const RecordView> views, std:
     RecordsAccess::SetSource(&view, wanted.batch.source);
   });
   if (to == end) *left = {};
+}
+
+// Removes the addressed records from `begin` on, except those of `group`, which get their own keys.
+[[gnu::cold]] void KeepOwn(const std::string* group, std::size_t begin,
+                           std::vector<RecordView>* records) {
+  std::size_t kept = begin;
+  for (std::size_t i = begin; i < records->size(); ++i) {
+    RecordView view = (*records)[i];
+    if (const std::optional<AddressedKey> addressed = DecodeAddressedKey(view.key())) {
+      if (group == nullptr || addressed->group != *group) continue;
+      RecordsAccess::SetKey(&view, addressed->key);
+    }
+    (*records)[kept++] = view;
+  }
+  records->resize(kept);
+}
+
+bool MayHaveAddressed(absl::Span<const RecordView> records) {
+  return std::any_of(records.begin(), records.end(), RecordsAccess::MayBeAddressed);
 }
 
 void Filter(const std::function<bool(const RecordView&)>& filter, std::size_t begin,
@@ -177,6 +197,9 @@ absl::Status PartitionFetcher::DeliverRecords(const StoredBatch& batch, int64_t 
       AppendCopies(wanted, batch.views, &left, records);
     }
     if (records->size() > chunk_begin) wanted.range.begin = records->back().offset() + 1;
+    if (MayHaveAddressed({records->data() + chunk_begin, records->size() - chunk_begin})) {
+      KeepOwn(share_group_, chunk_begin, records);
+    }
     if (limits.filter != nullptr) Filter(*limits.filter, chunk_begin, records);
   }
   if (!status.ok()) records->resize(before);

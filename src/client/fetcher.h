@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -48,6 +49,9 @@ class PartitionFetcher : public PartitionOffsets {
   // Skips the records of open and aborted transactions, but does not stop at an open one. For
   // listings, which need no order.
   void SkipUncommitted() { skips_uncommitted_ = true; }
+  // Also delivers the records that are addressed to this group (see format/addressed_key.h).
+  // `group` must outlive this object.
+  void SetShareGroup(const std::string* group) { share_group_ = group; }
 
   // Like PartitionOffsets::Resolve, but a read_committed consumer does not see open transactions.
   absl::StatusOr<int64_t> Resolve(const OffsetSpec& spec) const {
@@ -116,6 +120,7 @@ class PartitionFetcher : public PartitionOffsets {
   IsolationLevel isolation_level_ = IsolationLevel::kReadUncommitted;
   bool skips_uncommitted_ = false;
   bool paused_ = false;
+  const std::string* share_group_ = nullptr;
   FetchCursor cursor_;
   int64_t fetch_bytes_ = kFirstFetchBytes;  // size of the next read
   std::vector<StoredBatch> batches_;        // read but not fully delivered

@@ -7,10 +7,13 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "client/handle_access.h"
+#include "client/job_index_topic.h"
 #include "client/job_scanner.h"
 #include "engine/call.h"
 #include "engine/topics/topic_state.h"
+#include "eventlog/dead_jobs.h"
 #include "fmt/format.h"
+#include "format/addressed_key.h"
 
 namespace eventlog::inline v1 {
 namespace internal {
@@ -30,6 +33,13 @@ class JobQueueState {
   absl::Status UnknownJob(std::string_view job, std::string_view why) const {
     return MakeError(ErrorReason::kUnknownJob,
                      fmt::format("topic {} has no job {}: {}", *topic_->name(), job, why));
+  }
+
+  absl::StatusOr<StoredJob> JobAt(int32_t partition, int64_t offset) const {
+    EVENTLOG_ASSIGN_OR_RETURN(auto job, ScannerOf(partition).Find(offset));
+    if (job.has_value()) return *std::move(job);
+    return UnknownJob(fmt::format("at offset {} of partition {}", offset, partition),
+                      "there is no such record");
   }
 
   // Returns the current high watermark of each partition.
@@ -54,30 +64,38 @@ class JobQueueState {
     return UnknownJob(text, "the ID belongs to another topic, or to a deleted one of this name");
   }
 
-  // Returns the position of the job's newest record. `redrive` is its record in the outcome topic.
-  absl::StatusOr<JobId> Locate(const JobId& id, const Record& redrive) const {
-    if (!redrive.value.has_value()) return id;
-    EVENTLOG_ASSIGN_OR_RETURN(JobId from, Parse(*redrive.value));
+  // Returns the position of the job's newest record in its own topic.
+  absl::StatusOr<JobId> Locate(const JobId& id, const std::vector<JobMove>& moves) const {
+    JobId from = id;
+    if (const JobMove* const redrive = LastMoveInto(moves, HandleAccess::Make<Topic>(topic_))) {
+      from = redrive->place.from;
+    } else {
+      EVENTLOG_ASSIGN_OR_RETURN(const Record old, LatestOutcome(RedriveKeyOf(id.ToString())));
+      if (!old.value.has_value()) return id;
+      EVENTLOG_ASSIGN_OR_RETURN(from, Parse(*old.value));
+    }
     EVENTLOG_ASSIGN_OR_RETURN(
         const std::optional<StoredJob> found,
         ScannerOf(from.partition).FindRedriven(from.position.offset, id.ToString()));
     if (!found.has_value()) return id;
-    from.position = found->position;
+    from.position = found->position();
     return from;
   }
-  absl::StatusOr<Record> LatestRedrive(const JobId& id) const {
-    return LatestOutcome(RedriveKeyOf(id.ToString()));
+  absl::StatusOr<std::vector<JobMove>> MovesOf(const JobId& id) const {
+    Log log = BorrowLog();
+    return JobIndexTopic(&log, group_).MovesOf(id.ToString());
   }
 
   absl::StatusOr<JobDescription> Describe(const JobId& id) const {
-    EVENTLOG_ASSIGN_OR_RETURN(Record redrive, LatestRedrive(id));
+    EVENTLOG_ASSIGN_OR_RETURN(std::vector<JobMove> moves, MovesOf(id));
     for (;;) {
-      EVENTLOG_ASSIGN_OR_RETURN(const JobId newest, Locate(id, redrive));
-      absl::StatusOr<JobDescription> job = DescribeAt(id.ToString(), newest);
-      // A concurrent redrive removes the outcome, which would make the job appear finished.
-      const int64_t version = redrive.offset;
-      EVENTLOG_ASSIGN_OR_RETURN(redrive, LatestRedrive(id));
-      if (redrive.offset == version) return job;
+      EVENTLOG_ASSIGN_OR_RETURN(const JobId newest, Locate(id, moves));
+      absl::StatusOr<JobDescription> job = DescribeAt(id.ToString(), newest, moves);
+      if (job.ok() && job->state != JobState::kFinished) return job;
+      // A job that has moved during the call appears finished or unknown.
+      const int64_t last = moves.empty() ? -1 : moves.back().entry;
+      EVENTLOG_ASSIGN_OR_RETURN(moves, MovesOf(id));
+      if (moves.empty() || moves.back().entry == last) return job;
     }
   }
 
@@ -95,7 +113,12 @@ class JobQueueState {
   }
 
  private:
-  absl::StatusOr<JobDescription> DescribeAt(std::string id, const JobId& newest) const {
+  Log BorrowLog() const {
+    return HandleAccess::MakeBorrowed<Log>(std::shared_ptr<Engine>(topic_, topic_->engine()));
+  }
+
+  absl::StatusOr<JobDescription> DescribeAt(std::string id, const JobId& newest,
+                                            const std::vector<JobMove>& moves) const {
     const JobPosition position = newest.position;
     JobScanner scanner = ScannerOf(newest.partition);
     std::optional<JobDescription> unfinished;
@@ -109,8 +132,15 @@ class JobQueueState {
     JobDescription job = {std::move(id), newest.partition, position.offset, JobState::kFinished};
     EVENTLOG_ASSIGN_OR_RETURN(Record outcome, LatestOutcome(job.id));
     if (outcome.value.has_value()) return WithOutcome(std::move(job), std::move(outcome));
-    EVENTLOG_ASSIGN_OR_RETURN(const std::optional<StoredJob> record, scanner.Find(position.offset));
-    if (record.has_value() && record->position.leader_epoch == position.leader_epoch) return job;
+    if (moves.empty() || !moves.back().place.IsIn(*topic_)) {
+      Log log = BorrowLog();
+      const std::string letters = moves.empty() ? "" : moves.back().place.topic;
+      absl::StatusOr<DeadJob> dead = DeadJobs(&log, {group_, letters}).Find(job.id);
+      if (dead.ok()) return std::move(dead->job);
+      if (ReasonOf(dead.status()) != ErrorReason::kUnknownJob) return dead.status();
+    }
+    EVENTLOG_ASSIGN_OR_RETURN(const std::optional<StoredJob> stored, scanner.Find(position.offset));
+    if (stored.has_value() && stored->record.leader_epoch == position.leader_epoch) return job;
     return UnknownJob(job.id, "retention has deleted it, or the log was truncated or restored");
   }
 
@@ -182,10 +212,18 @@ std::string JobQueue::IdOf(const RecordView& job) const {
 
 absl::StatusOr<std::string> JobQueue::IdAt(int32_t partition, int64_t offset) const {
   if (state_ == nullptr) return ClosedJobQueue();
-  EVENTLOG_ASSIGN_OR_RETURN(const auto job, state_->ScannerOf(partition).Find(offset));
-  if (job.has_value()) return job->id;
-  return state_->UnknownJob(fmt::format("at offset {} of partition {}", offset, partition),
-                            "there is no such record");
+  EVENTLOG_ASSIGN_OR_RETURN(internal::StoredJob job, state_->JobAt(partition, offset));
+  return std::move(job.id);
+}
+
+absl::StatusOr<Record> JobQueue::RecordAt(int32_t partition, int64_t offset) const {
+  if (state_ == nullptr) return ClosedJobQueue();
+  EVENTLOG_ASSIGN_OR_RETURN(internal::StoredJob job, state_->JobAt(partition, offset));
+  return std::move(job.record);
+}
+
+std::string JobQueue::RedrivenKeyOf(std::string_view group, std::string_view key) {
+  return internal::EncodeAddressedKey({group, key});
 }
 
 absl::StatusOr<JobDescription> JobQueue::Describe(std::string_view id) const {
@@ -204,8 +242,8 @@ absl::StatusOr<std::vector<JobDescription>> JobQueue::List(const JobFilter& filt
   internal::JobId after = {.position = {.offset = -1}};
   if (!filter.after.empty()) {
     EVENTLOG_ASSIGN_OR_RETURN(const internal::JobId id, state_->Parse(filter.after));
-    EVENTLOG_ASSIGN_OR_RETURN(const Record redrive, state_->LatestRedrive(id));
-    EVENTLOG_ASSIGN_OR_RETURN(after, state_->Locate(id, redrive));
+    EVENTLOG_ASSIGN_OR_RETURN(const auto moves, state_->MovesOf(id));
+    EVENTLOG_ASSIGN_OR_RETURN(after, state_->Locate(id, moves));
   }
   EVENTLOG_ASSIGN_OR_RETURN(const std::vector<int64_t> ends, state_->Ends());
   std::vector<JobDescription> jobs;
@@ -226,15 +264,9 @@ absl::StatusOr<JobCounts> JobQueue::Count() const {
   if (state_ == nullptr) return ClosedJobQueue();
   EVENTLOG_ASSIGN_OR_RETURN(const std::vector<int64_t> ends, state_->Ends());
   JobCounts counts;
-  const auto count = [&counts](const internal::UnfinishedJob& job) {
-    ++(job.state == JobState::kDelayed   ? counts.delayed
-       : job.state == JobState::kRunning ? counts.running
-                                         : counts.waiting);
-    return true;
-  };
   int32_t partition = 0;
   for (const int64_t end : ends) {
-    EVENTLOG_RETURN_IF_ERROR(state_->ScannerOf(partition++).Scan(0, end, count));
+    EVENTLOG_RETURN_IF_ERROR(state_->ScannerOf(partition++).Count(end, &counts));
   }
   return counts;
 }

@@ -4,109 +4,129 @@
 #include <vector>
 
 #include "base/error.h"
-#include "client/record_pins.h"
 #include "engine/call.h"
 #include "engine/topics/topic_state.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
+// Count reads a range of up to this many offsets, because some of them may not be jobs.
+constexpr int64_t kExactlyCounted = 1000;
+
+JobState StateOfDelivered(const JobRange& range) {
+  if (range.is_held) return JobState::kRunning;
+  return range.wait_ms > 0 ? JobState::kDelayed : JobState::kWaiting;
+}
+
 UnfinishedJob UnfinishedJobOf(const JobRange& range, const RecordView& record, absl::Time now) {
-  UnfinishedJob job = {record, JobState::kWaiting, range.deliveries};
-  const absl::Time due =
-      range.deliveries == 0 ? record.timestamp() : now + absl::Milliseconds(range.wait_ms);
-  if (range.is_held) {
-    job.state = JobState::kRunning;
-  } else if (range.deliveries == 0 ? IsDelayed(record, now) : due > now) {
-    job.state = JobState::kDelayed;
-    job.due = due;
-  }
+  UnfinishedJob job = {record, StateOfDelivered(range), range.deliveries};
+  if (range.deliveries == 0 && IsDelayed(record, now)) job.state = JobState::kDelayed;
+  if (job.state != JobState::kDelayed) return job;
+  job.due = range.deliveries == 0 ? record.timestamp() : now + absl::Milliseconds(range.wait_ms);
   return job;
+}
+
+void CountOne(JobState state, JobCounts* counts) {
+  ++(state == JobState::kDelayed   ? counts->delayed
+     : state == JobState::kRunning ? counts->running
+                                   : counts->waiting);
 }
 
 }  // namespace
 
-absl::Status JobScanner::Refresh() {
-  const Engine& engine = *topic_->engine();
-  if (engine.is_guest()) {
-    const bool is_known = topic_->FindPartition(partition_).ok();
-    EVENTLOG_RETURN_IF_ERROR(
-        engine.role().tailer()->RefreshPartition(*topic_, is_known ? partition_ : kAnyPartition));
-  }
-  EVENTLOG_RETURN_IF_ERROR(topic_->CheckNotDeleted());
-  EVENTLOG_RETURN_IF_ERROR(topic_->FindPartition(partition_).status());
-  if (!fetcher_.has_value()) fetcher_.emplace(topic_, partition_).SkipUncommitted();
-  return absl::OkStatus();
-}
-
-absl::StatusOr<bool> JobScanner::Read(int64_t begin, int64_t end,
-                                      absl::FunctionRef<bool(const RecordView&)> visit) {
-  constexpr FetchLimits kLimits = {.max_records = 1000, .fetch_bytes = 256 << 10};
-  const Partition& partition = *topic_->partition(partition_);
-  end = std::min(end, partition.high_watermark());
-  fetcher_->SetUntil(end);
-  for (int64_t next = begin; (next = std::max(next, partition.log_start_offset())) < end;) {
-    std::vector<RecordView> records;
-    RecordPins pins;
-    fetcher_->SetPosition(next);
-    const absl::StatusOr<bool> has_advanced = fetcher_->Fetch(kLimits, &records, &pins);
-    // Retention has deleted the records during the read.
-    if (ReasonOf(has_advanced.status()) == ErrorReason::kBelowLogStart &&
-        partition.log_start_offset() > next) {
-      continue;
+absl::Status JobScanner::VisitRanges(int64_t begin, int64_t end, RangeVisitor visit) {
+  constexpr int64_t kRangesPerQuery = 1000;
+  constexpr int64_t kOffsetsPerQuery = 100'000;  // bounds how long Close and a failover wait
+  const TopicState& topic = *records_.topic();
+  Engine* const engine = topic.engine();
+  while (begin < end) {
+    const Call call(engine);
+    EVENTLOG_RETURN_IF_ERROR(call.status());
+    const JobQuery query = {records_.group(), records_.partition(), begin, end, kRangesPerQuery};
+    EVENTLOG_ASSIGN_OR_RETURN(
+        const std::vector<JobRange> ranges,
+        engine->Mutate([&](auto& mutations) { return mutations.ListJobs(query, topic); }));
+    if (ranges.empty()) break;
+    EVENTLOG_RETURN_IF_ERROR(records_.Refresh());
+    const absl::Time now = absl::FromUnixMillis(engine->log_time().Now().wall_ms);
+    int64_t left = kOffsetsPerQuery;
+    for (JobRange range : ranges) {
+      range.end = std::min(range.end, range.begin + left);
+      left -= range.end - range.begin;
+      while (range.begin < range.end) {
+        EVENTLOG_ASSIGN_OR_RETURN(begin, visit(range, now));
+        range.begin = begin;
+      }
+      if (left == 0 || begin >= end) break;
     }
-    EVENTLOG_RETURN_IF_ERROR(has_advanced.status());
-    if (!std::all_of(records.begin(), records.end(), visit)) return false;
-    if (!*has_advanced) break;
-    next = *fetcher_->position();
   }
-  return true;
+  return absl::OkStatus();
 }
 
 absl::Status JobScanner::Scan(int64_t begin, int64_t end,
                               absl::FunctionRef<bool(const UnfinishedJob&)> visit) {
-  constexpr int64_t kRangesPerQuery = 1000;
-  constexpr int64_t kRecordsPerQuery = 100'000;  // bounds how long Close and a failover wait
-  Engine* const engine = topic_->engine();
-  while (begin < end) {
-    const Call call(engine);
-    EVENTLOG_RETURN_IF_ERROR(call.status());
-    const JobQuery query = {group_, partition_, begin, end, kRangesPerQuery};
-    EVENTLOG_ASSIGN_OR_RETURN(
-        const std::vector<JobRange> ranges,
-        engine->Mutate([&](auto& mutations) { return mutations.ListJobs(query, *topic_); }));
-    if (ranges.empty()) break;
-    EVENTLOG_RETURN_IF_ERROR(Refresh());
-    const absl::Time now = absl::FromUnixMillis(engine->log_time().Now().wall_ms);
-    int64_t left = kRecordsPerQuery;
-    for (auto range = ranges.begin(); range != ranges.end() && left > 0; ++range) {
-      begin = std::min(range->end, range->begin + left);
-      left -= begin - range->begin;
-      const auto visit_record = [&](const RecordView& record) {
-        return visit(UnfinishedJobOf(*range, record, now));
-      };
-      EVENTLOG_ASSIGN_OR_RETURN(const bool continues, Read(range->begin, begin, visit_record));
-      if (!continues) return absl::OkStatus();
-    }
+  const auto read = [&](const JobRange& range, absl::Time now) -> absl::StatusOr<int64_t> {
+    const auto visit_record = [&](const RecordView& record) {
+      return visit(UnfinishedJobOf(range, record, now));
+    };
+    EVENTLOG_ASSIGN_OR_RETURN(const bool continues,
+                              records_.Read(range.begin, range.end, visit_record));
+    return continues ? range.end : kMaxOffset;
+  };
+  return VisitRanges(begin, end, read);
+}
+
+absl::Status JobScanner::Count(int64_t end, JobCounts* counts) {
+  return VisitRanges(0, end, [&](const JobRange& range, absl::Time now) {
+    return CountStartOf(range, now, counts);
+  });
+}
+
+absl::StatusOr<int64_t> JobScanner::CountStartOf(const JobRange& range, absl::Time now,
+                                                 JobCounts* counts) {
+  if (range.deliveries > 0) {
+    CountOne(StateOfDelivered(range), counts);
+    return range.end;
   }
-  return absl::OkStatus();
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t waiting_end, EndOfWaiting(range, now));
+  counts->waiting += waiting_end - range.begin;
+  if (waiting_end > range.begin) return waiting_end;
+  const int64_t end = std::min(range.end, range.begin + kExactlyCounted);
+  EVENTLOG_RETURN_IF_ERROR(records_.Read(range.begin, end, [&](const RecordView& record) {
+    CountOne(UnfinishedJobOf(range, record, now).state, counts);
+    return true;
+  }));
+  return end;
+}
+
+// Returns how far the range is known, from the time index, to have a due record at each offset.
+absl::StatusOr<int64_t> JobScanner::EndOfWaiting(const JobRange& range, absl::Time now) const {
+  Partition* const partition = records_.topic()->partition(records_.partition()).get();
+  if (range.end - range.begin <= kExactlyCounted || partition->transactions().has_any()) {
+    return range.begin;
+  }
+  for (const auto& segment : partition->segments()) {
+    const bool may_have_gaps = segment->name().is_replacement();
+    if (may_have_gaps && segment->next_offset() > range.begin) return range.begin;
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const int64_t later,
+      partition->OffsetForTimestamp(absl::ToUnixMillis(now) + 1, /*from=*/range.begin));
+  return std::clamp(later, range.begin, range.end);
 }
 
 absl::StatusOr<std::optional<StoredJob>> JobScanner::FindFirst(
     int64_t begin, int64_t count, absl::FunctionRef<bool(const RecordView&)> matches) {
-  const Call call(topic_->engine());
+  const Call call(records_.topic()->engine());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  EVENTLOG_RETURN_IF_ERROR(Refresh());
+  EVENTLOG_RETURN_IF_ERROR(records_.Refresh());
   std::optional<StoredJob> found;
   const auto check = [&](const RecordView& record) {
     if (!matches(record)) return true;
-    found = {JobIdOf(*topic_, group_, record),
-             partition_,
-             {record.offset(), record.leader_epoch()},
-             record.timestamp()};
+    found = {JobIdOf(*records_.topic(), records_.group(), record), record.ToOwned()};
     return false;
   };
-  if (begin < kMaxOffset) EVENTLOG_RETURN_IF_ERROR(Read(begin, begin + count, check).status());
+  if (begin < kMaxOffset) EVENTLOG_RETURN_IF_ERROR(records_.Read(begin, begin + count, check));
   return found;
 }
 
@@ -116,11 +136,8 @@ absl::StatusOr<std::optional<StoredJob>> JobScanner::Find(int64_t offset) {
 
 absl::StatusOr<std::optional<StoredJob>> JobScanner::FindRedriven(int64_t begin,
                                                                   std::string_view id) {
-  // Only records that were appended during the redrive's write precede it. The limit ends the
-  // search for a record that retention has deleted.
-  constexpr int64_t kMaxRecords = 1'000'000;
-  const std::string header = OriginalIdHeaderOf(group_);
-  return FindFirst(begin, kMaxRecords,
+  const std::string header = OriginalIdHeaderOf(records_.group());
+  return FindFirst(begin, kMaxDisplacement,
                    [&](const RecordView& record) { return record.headers().Last(header) == id; });
 }
 

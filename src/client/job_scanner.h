@@ -10,9 +10,10 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "client/fetcher.h"
+#include "client/partition_scanner.h"
 #include "engine/queues/job_outcomes.h"
 #include "eventlog/job_queue.h"
+#include "group/share_partition.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -26,9 +27,9 @@ struct UnfinishedJob {
 // The record of a job, which may be finished.
 struct StoredJob {
   std::string id = {};
-  int32_t partition = 0;
-  JobPosition position = {};
-  absl::Time timestamp = {};
+  Record record = {};
+
+  JobPosition position() const { return {record.offset, record.leader_epoch}; }
 };
 
 // Not thread-safe. The caller must not hold a Call (see call.h). Methods block and fail like those
@@ -36,32 +37,31 @@ struct StoredJob {
 class JobScanner {
  public:
   JobScanner(const std::shared_ptr<TopicState>& topic, int32_t partition, std::string group)
-      : topic_(topic), partition_(partition), group_(std::move(group)) {}
+      : records_(topic, partition, std::move(group)) {}
 
   // Calls `visit` for the unfinished jobs in [`begin`, `end`), in offset order, until it returns
   // false. Each job is visited at most once, in a state that it had during the call. `visit` must
   // not call into the log.
   absl::Status Scan(int64_t begin, int64_t end,
                     absl::FunctionRef<bool(const UnfinishedJob&)> visit);
+  // Adds the unfinished jobs below `end` to *counts.
+  absl::Status Count(int64_t end, JobCounts* counts);
   // Returns the record at `offset`, or nullopt if there is none.
   absl::StatusOr<std::optional<StoredJob>> Find(int64_t offset);
   // Returns the first record from `begin` on that a redrive of the job `id` has appended.
   absl::StatusOr<std::optional<StoredJob>> FindRedriven(int64_t begin, std::string_view id);
 
  private:
+  // Handles the start of a range, and returns the offset at which to continue, or kMaxOffset.
+  using RangeVisitor = absl::FunctionRef<absl::StatusOr<int64_t>(const JobRange&, absl::Time now)>;
+
+  absl::Status VisitRanges(int64_t begin, int64_t end, RangeVisitor visit);
+  absl::StatusOr<int64_t> CountStartOf(const JobRange& range, absl::Time now, JobCounts* counts);
+  absl::StatusOr<int64_t> EndOfWaiting(const JobRange& range, absl::Time now) const;
   absl::StatusOr<std::optional<StoredJob>> FindFirst(
       int64_t begin, int64_t count, absl::FunctionRef<bool(const RecordView&)> matches);
-  // Makes the partition's latest records visible in this process. The caller must hold a Call.
-  absl::Status Refresh();
-  // Visits the records in [`begin`, `end`) until `visit` returns false, and returns its last
-  // result. The caller must hold a Call.
-  absl::StatusOr<bool> Read(int64_t begin, int64_t end,
-                            absl::FunctionRef<bool(const RecordView&)> visit);
 
-  const std::shared_ptr<TopicState> topic_;
-  const int32_t partition_;
-  const std::string group_;
-  std::optional<PartitionFetcher> fetcher_;  // set by Refresh
+  PartitionScanner records_;
 };
 
 }  // namespace eventlog::inline v1::internal

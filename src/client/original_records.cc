@@ -6,11 +6,9 @@
 #include "absl/strings/numbers.h"
 #include "base/error.h"
 #include "base/text.h"
-#include "client/dead_letter_topic.h"
 #include "client/handle_access.h"
 #include "client/redrive_topic.h"
 #include "eventlog/dead_letter.h"
-#include "eventlog/job_queue.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 
@@ -18,9 +16,8 @@ namespace eventlog::inline v1::internal {
 
 OriginalRecords::OriginalRecords(Log* log, const RedriveOptions& options, WriteBatch* batch)
     : log_(log), options_(options), batch_(batch) {
-  if (HandleAccess::Cluster(*log) != nullptr) return;
-  absl::StatusOr<Topic> outcomes = OpenExistingTopic(log, JobQueue::OutcomeTopicOf(options.group));
-  if (outcomes.ok()) jobs_.emplace(options.group, *std::move(outcomes));
+  if (options.connector || HandleAccess::Cluster(*log) != nullptr) return;
+  jobs_.emplace(log, options.group, batch);
 }
 
 absl::Status OriginalRecords::Add(const RecordView& letter) {
@@ -47,16 +44,22 @@ absl::Status OriginalRecords::Add(const RecordView& letter) {
   if (is_from_source) EVENTLOG_RETURN_IF_ERROR(log_->OpenTopic(*name));
   EVENTLOG_ASSIGN_OR_RETURN(const TopicDescription known, log_->DescribeTopic(*name));
   EVENTLOG_ASSIGN_OR_RETURN(const Topic target, log_->OpenTopic(known.name));
+  const std::vector<Header> headers = DeadLetter::HeadersBefore(letter.headers());
+  record.headers = headers;
+  if (IsJob(letter)) return jobs_->Append(letter, target, record);
   if (known.options.key_index == true && !record.key.is_null()) {
     // The topic may have been recreated with a different number of partitions.
     record.partition = PartitionForKey(letter.key(), target.partitions());
   }
-  std::vector<Header> headers = DeadLetter::HeadersBefore(letter.headers());
-  if (jobs_.has_value()) {
-    EVENTLOG_RETURN_IF_ERROR(jobs_->Add(letter, target, record.partition, &headers));
-  }
-  record.headers = headers;
   batch_->Append(target, record);
+  return absl::OkStatus();
+}
+
+absl::Status OriginalRecords::Keep(const RecordView& letter, const Topic& letters) {
+  if (IsJob(letter)) return jobs_->Keep(letter, letters);
+  ProducerRecord same(letter);
+  same.partition = letter.partition();
+  batch_->Append(letters, same);
   return absl::OkStatus();
 }
 
@@ -69,8 +72,8 @@ absl::Status OriginalRecords::AddForSink(const RecordView& letter) const {
   return absl::OkStatus();
 }
 
-void OriginalRecords::Finish() const {
-  if (jobs_.has_value()) jobs_->AppendTo(batch_);
+absl::Status OriginalRecords::Finish() {
+  return jobs_.has_value() ? jobs_->Finish() : absl::OkStatus();
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -19,16 +19,19 @@ class OriginalRecords {
   // Adds the original record to the batch, for its original topic and partition. If that is
   // impossible, returns the error and adds nothing.
   absl::Status Add(const RecordView& letter);
+  // Adds a copy of a dead letter that Add has refused, for its topic `letters`.
+  absl::Status Keep(const RecordView& letter, const Topic& letters);
   // Adds the records that preserve the IDs of the jobs. Call it once, after all other appends.
-  void Finish() const;
+  absl::Status Finish();
 
  private:
+  bool IsJob(const RecordView& letter) const { return jobs_.has_value() && jobs_->IsJob(letter); }
   absl::Status AddForSink(const RecordView& letter) const;
 
   Log* const log_;
   const RedriveOptions& options_;
   WriteBatch* const batch_;
-  std::optional<RedrivenJobs> jobs_;  // if the group records outcomes
+  std::optional<RedrivenJobs> jobs_;  // unset for a connector, and in a Kafka cluster
 };
 
 }  // namespace eventlog::inline v1::internal

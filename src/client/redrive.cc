@@ -5,6 +5,9 @@
 
 #include "base/error.h"
 #include "client/dead_letter_topic.h"
+#include "client/existing_topic.h"
+#include "client/handle_access.h"
+#include "client/job_index_topic.h"
 #include "client/original_records.h"
 #include "eventlog/dead_letter.h"
 #include "eventlog/status_macros.h"
@@ -73,6 +76,10 @@ class Redriver {
       EVENTLOG_RETURN_IF_ERROR(letters_.DeleteRecords(end.partition, end.offset));
     }
     EVENTLOG_RETURN_IF_ERROR(removals_.DeleteRemoved());
+    if (internal::HandleAccess::Cluster(*log_) == nullptr) {
+      EVENTLOG_RETURN_IF_ERROR(
+          internal::JobIndexTopic(log_, options_.group).Trim(counts_.moved + counts_.kept));
+    }
     EVENTLOG_RETURN_IF_ERROR(consumer.Close());
     const absl::Status deleted = log_->DeleteGroup(group_);
     // The group has no offsets if the topic was empty, and is active if another redrive has begun.
@@ -91,9 +98,9 @@ class Redriver {
     std::vector<RecordView> letters;
     // Skip the dead letters that were appended after the start, including those that were kept.
     for (const RecordView& letter : records) {
-      if (letter.offset() < EndOf(letter.partition()).offset && !removals_.IsRemoved(letter)) {
-        letters.push_back(letter);
-      }
+      if (letter.offset() >= EndOf(letter.partition()).offset) continue;
+      EVENTLOG_ASSIGN_OR_RETURN(const bool is_removed, removals_.IsRemoved(letter));
+      if (!is_removed) letters.push_back(letter);
     }
     std::vector<TopicPartitionOffset> next = records.NextOffsets();
     for (TopicPartitionOffset& offset : next) {
@@ -126,12 +133,9 @@ class Redriver {
     for (std::size_t i = 0; i < letters.size(); ++i) {
       absl::Status* const result = &(*results)[i];
       if (result->ok()) *result = originals.Add(letters[i]);
-      if (result->ok()) continue;
-      ProducerRecord same(letters[i]);
-      same.partition = letters[i].partition();
-      batch.Append(letters_, same);
+      if (!result->ok()) EVENTLOG_RETURN_IF_ERROR(originals.Keep(letters[i], letters_));
     }
-    originals.Finish();
+    EVENTLOG_RETURN_IF_ERROR(originals.Finish());
     batch.CommitOffsets(member_, next);
     absl::Status written = log_->Write(batch, positions);
     if (written.ok()) return true;

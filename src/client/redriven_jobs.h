@@ -1,14 +1,13 @@
-// Preserves the IDs of jobs across a redrive, for a group that records outcomes.
+// Makes the records of a redrive reach only their queue, and preserves the IDs of their jobs.
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "client/job_index_topic.h"
 #include "eventlog/log.h"
 
 namespace eventlog::inline v1::internal {
@@ -18,27 +17,30 @@ namespace eventlog::inline v1::internal {
 absl::StatusOr<std::optional<std::string>> IdOfDeadJob(const RecordView& letter, const Topic& topic,
                                                        const std::string& group);
 
-// The jobs of one write. The new record stores the ID in a header. The same write deletes the job's
-// outcome, and stores the record's position under RedriveKeyOf. Not thread-safe.
+// The jobs of one write. A new record is addressed to the group (see format/addressed_key.h), and
+// has its job's ID in a header. The same write deletes the job's outcome, and updates the group's
+// index. Not thread-safe.
 class RedrivenJobs {
  public:
-  RedrivenJobs(std::string group, Topic outcomes)
-      : group_(std::move(group)), outcomes_(std::move(outcomes)) {}
+  // The arguments must outlive this object.
+  RedrivenJobs(Log* log, const std::string& group, WriteBatch* batch);
 
-  // Adds the job of `letter`, which will be appended to a partition of `topic`, and adds its ID to
-  // *headers. They then point into this object, until the next call. Does nothing if the job's
-  // topic was recreated.
-  absl::Status Add(const RecordView& letter, const Topic& topic, int32_t partition,
-                   std::vector<Header>* headers);
-  // Appends the records of the outcome topic.
-  void AppendTo(WriteBatch* batch) const;
+  // Whether a share group has written the dead letter, rather than another kind of reader.
+  bool IsJob(const RecordView& letter) const;
+  // Appends the job of `letter` to `topic`. `record` is the job as it was before its death.
+  absl::Status Append(const RecordView& letter, const Topic& topic, ProducerRecord record);
+  // Appends a dead letter to its topic `letters` again.
+  absl::Status Keep(const RecordView& letter, const Topic& letters);
+  // Appends the records of the index and the outcome topic.
+  absl::Status Finish();
 
  private:
-  const std::string group_;
-  const Topic outcomes_;
-  std::string header_;
-  std::map<TopicPartition, int64_t> ends_;  // the lowest offset that the next record can receive
-  std::vector<std::pair<std::string, std::string>> positions_;  // by job ID
+  Log* const log_;
+  const std::string& group_;
+  WriteBatch* const batch_;
+  const bool is_share_group_;
+  JobIndexEntries entries_;
+  std::vector<std::string> ids_;  // of the appended jobs
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -19,7 +19,7 @@ target_sources(eventlog_cold PRIVATE
   maintenance/expired_records.cc
   maintenance/retention_manager.cc maintenance/retention_rules.cc maintenance/seal_partitions.cc
   maintenance/thinner.cc maintenance/tombstone_readers.cc
-  queues/job_outcomes.cc queues/queues_jobs.cc
+  queues/job_index.cc queues/job_outcomes.cc queues/queues_jobs.cc
   storage/destroy.cc storage/locked_directory.cc storage/log_loader.cc storage/log_storage.cc
   storage/recovery.cc
   topics/checkpointed_topic.cc topics/topic_manager.cc

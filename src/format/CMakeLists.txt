@@ -1,5 +1,6 @@
 target_sources(eventlog PRIVATE
-  arena_chunk.cc change.cc codec.cc compression.cc file_names.cc identity.cc index_file.cc
+  addressed_key.cc arena_chunk.cc change.cc codec.cc compression.cc file_names.cc identity.cc
+  index_file.cc
   journal_group.cc key_index_file.cc key_summary_file.cc leader_epoch.cc offset_commit.cc
   preamble.cc record.cc record_batch.cc record_views.cc segment_header.cc share_state.cc
   transactions.cc watermark_note.cc)

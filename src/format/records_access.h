@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "eventlog/record.h"
+#include "format/addressed_key.h"
 #include "format/record.h"
 
 namespace eventlog::inline v1::internal {
@@ -36,6 +37,14 @@ struct RecordsAccess {
     view.key_size_ = record.key_size;
     view.value_size_ = record.value_size;
     return view;
+  }
+  static void SetKey(RecordView* view, BytesView key) {
+    view->key_ = key.is_null() ? nullptr : key.view().data();
+    view->key_size_ = static_cast<uint32_t>(key.view().size());
+  }
+  // Only a quick test for the loop over all polled records. DecodeAddressedKey decides.
+  static bool MayBeAddressed(const RecordView& view) {
+    return view.key_size_ > kAddressMark.size() && view.key_[0] == kAddressMark.front();
   }
   static void SetSource(RecordView* view, const BatchSource* source) { view->source_ = source; }
   static const BatchSource* Source(const RecordView& view) { return view.source_; }

@@ -41,6 +41,10 @@ class Transactions {
     MutexLock lock(&mutex_);
     return state_;
   }
+  bool has_any() const {
+    MutexLock lock(&mutex_);
+    return state_.any;
+  }
   // Returns the first offset of the oldest open transaction. All earlier transactions have ended.
   int64_t first_open() const { return first_open_.load(std::memory_order_acquire); }
   std::vector<AbortedTransaction> AbortedIn(int64_t begin, int64_t end) const {

@@ -13,6 +13,7 @@
 #include "log.h"
 #include "queue.h"
 #include "records.h"
+#include "stored_events.h"
 
 namespace eventlog::python {
 namespace {
@@ -99,6 +100,10 @@ void BindJobs(nb::module_& module) {
   module.def("redrive", RedriveJobs);
   module.def("outcome_topic_of",
              [](const std::string& group) { return JobQueue::OutcomeTopicOf(group); });
+  module.def("redriven_key_of", [](const std::string& group, nb::handle key) {
+    const std::string bytes = JobQueue::RedrivenKeyOf(group, FromText(key));
+    return nb::bytes(bytes.data(), bytes.size());
+  });
   BindJobDescription(module);
   BindDeadJobs(module);
   nb::class_<JobQueue>(module, "Jobs")
@@ -107,6 +112,11 @@ void BindJobs(nb::module_& module) {
       .def("id_at",
            [](const JobQueue& jobs, int32_t partition, int64_t offset) {
              return Run([&] { return jobs.IdAt(partition, offset); });
+           })
+      .def("record_at",
+           [](const JobQueue& jobs, int32_t partition, int64_t offset) {
+             const Record record = Run([&] { return jobs.RecordAt(partition, offset); });
+             return ReadRecord(NewOrigin(record.topic, record.partition), record);
            })
       .def("describe", [](const JobQueue& jobs,
                           const std::string& id) { return Run([&] { return jobs.Describe(id); }); })

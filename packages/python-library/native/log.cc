@@ -88,27 +88,6 @@ nb::tuple TopicSettings(OpenLog& open, const std::string& name) {
                         options.durability == Durability::kProcess);
 }
 
-// Returns up to `limit` records of a partition from `offset` on. Empty at the end. It finds
-// records whose offset is known, so it does not stop at an open transaction.
-nb::list Fetch(OpenLog& open, const std::string& topic, int32_t partition, int64_t offset,
-               int32_t limit) {
-  ConsumerRecords records;
-  Run([&]() -> absl::Status {
-    EVENTLOG_ASSIGN_OR_RETURN(
-        Consumer consumer,
-        open.log.NewConsumer({.assignment = {{topic, partition}},
-                              .from = OffsetSpec::At(offset),
-                              .auto_offset_reset = AutoOffsetReset::kEarliest,
-                              .max_poll_records = limit,
-                              .isolation_level = IsolationLevel::kReadUncommitted}));
-    do {
-      EVENTLOG_RETURN_IF_ERROR(consumer.Poll(absl::ZeroDuration(), &records));
-    } while (records.empty() && !records.caught_up());
-    return absl::OkStatus();
-  });
-  return ToList(records);
-}
-
 void Advance(OpenLog& open, double seconds) {
   if (open.clock == nullptr) throw nb::value_error("advance needs a log from memory(now=...)");
   open.clock->Advance(absl::Seconds(seconds));
@@ -171,7 +150,6 @@ void BindLog(nb::module_& module) {
              });
            })
       .def("topic_settings", TopicSettings)
-      .def("fetch", Fetch)
       .def("committed", Committed)
       .def("positions",
            [](OpenLog& open, Name group) {

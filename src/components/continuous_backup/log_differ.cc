@@ -63,10 +63,10 @@ void LogDiffer::NoteDeletions(const CatalogTopic& topic, int32_t number, Pass* p
   pass->difference.has_deletions |=
       before == entries_.end() || log_start > before->second.log_start_offset;
   const int64_t stored_end = pass->progress.at(key).end_offset;
-  // A list of removed dead letters deletes its own records as soon as they have no effect.
-  if (log_start <= stored_end || topic.name.ends_with(DeadJobs::RemovalsTopicOf(".dead-letters"))) {
-    return;
-  }
+  // These topics of a queue delete their own records as soon as those have no effect.
+  const bool trims_itself = topic.name.ends_with(DeadJobs::RemovalsTopicOf(".dead-letters")) ||
+                            topic.name.ends_with(".job-index");
+  if (log_start <= stored_end || trims_itself) return;
   pass->difference.gap = fmt::format(
       "offsets {} to {} of {}-{} were deleted before they were uploaded, so no restore point has "
       "them",

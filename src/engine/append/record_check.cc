@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "eventlog/dead_letter.h"
 #include "fmt/format.h"
+#include "format/addressed_key.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -58,9 +59,10 @@ void CheckOffset(const ProducerRecord& record, int32_t partitions, Problems* pro
 }
 
 // A dead letter is exempt from the size limit, because the original record may have come from a
-// Kafka client or been written under a higher limit.
-bool IsDeadLetter(const ProducerRecord& record) {
-  return record.headers.Last(DeadLetter::kTopic).has_value();
+// Kafka client or been written under a higher limit. So is a redriven job, which has grown.
+bool IsCopy(const ProducerRecord& record) {
+  return record.headers.Last(DeadLetter::kTopic).has_value() ||
+         DecodeAddressedKey(record.key.view()).has_value();
 }
 
 }  // namespace
@@ -77,7 +79,7 @@ absl::Status CheckAnyRecord(const ProducerRecord& record, const RecordLimits& li
   }
   Problems problems;
   const std::size_t bytes = MaxEncodedRecordBytes(record);
-  if (bytes > static_cast<std::size_t>(limits.max_record_bytes) && !IsDeadLetter(record)) {
+  if (bytes > static_cast<std::size_t>(limits.max_record_bytes) && !IsCopy(record)) {
     problems.Add(ErrorReason::kRecordTooLarge,
                  fmt::format("cannot append a record of {} bytes: max_record_bytes is {}", bytes,
                              limits.max_record_bytes));

@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "base/error.h"
 #include "engine/topics/topic_state.h"
+#include "eventlog/dead_letter.h"
 #include "fmt/format.h"
 #include "format/record_batch.h"
 
@@ -62,6 +63,15 @@ absl::StatusOr<JobId> JobId::Parse(std::string_view text) {
 
 std::string JobId::ToString() const {
   return fmt::format("{}.{}.{}.{}", topic_id, partition, position.offset, position.leader_epoch);
+}
+
+std::optional<std::string_view> JobIdHeaderOf(const RecordView& letter) {
+  std::optional<std::string_view> id;
+  for (const Header& header : letter.headers()) {
+    if (header.key == DeadLetter::kTopic) id.reset();
+    if (header.key == kDeadJobIdHeader) id = header.value.view();
+  }
+  return id;
 }
 
 std::string OriginalIdHeaderOf(std::string_view group) { return fmt::format("__job.id.{}", group); }

@@ -5,6 +5,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -52,11 +53,17 @@ struct JobId {
   JobPosition position = {};
 };
 
-// The header of a dead letter with its job's ID, which only a group that records outcomes adds.
+// The header of a dead letter with its job's ID.
 inline constexpr std::string_view kDeadJobIdHeader = "__dlq.errors.job.id";
+// Returns that header of the record's last death. A dead letter can itself be dead-lettered.
+std::optional<std::string_view> JobIdHeaderOf(const RecordView& letter);
+
+// How far a moved job can be from the lower bound of its offset. Only records that were appended
+// during its write precede it.
+inline constexpr int64_t kMaxDisplacement = 1'000'000;
 
 // Returns the header in which a redriven record stores its original ID. It names the group, because
-// the record is a new job for all other groups.
+// a record that version 0.2.0 has redriven is a new job for all other groups.
 std::string OriginalIdHeaderOf(std::string_view group);
 
 // Returns the ID of `record` as a job of `group`: its original ID if it was redriven.
@@ -67,9 +74,8 @@ inline bool IsDelayed(const RecordView& job, absl::Time now) {
   return job.timestamp() > now && !job.headers().Last(JobQueue::kImmediateHeader).has_value();
 }
 
-// Returns the key under which the outcome topic locates the newest record of a redriven job. The
-// value is a JobId with the offset from which to search, because the exact offset is unknown before
-// the write.
+// Returns the key under which version 0.2.0 has stored, in the outcome topic, a JobId with the
+// lower bound of a redriven job's offset.
 inline std::string RedriveKeyOf(std::string_view id) { return std::string(id) + ".redriven"; }
 
 // The outcomes that one atomic write stores. Not thread-safe.

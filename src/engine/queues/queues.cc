@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "engine/queues/job_index.h"
 #include "engine/topics/replay.h"
 #include "engine/topics/topic_manager.h"
 #include "engine/topics/topic_state.h"
@@ -133,6 +134,12 @@ absl::Status Queues::Change(const HeldRecord& record, const ShareRange& change,
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::shared_ptr<TopicState>> Queues::OpenJobIndex(std::string_view group) {
+  const std::string name = JobIndexTopicOf(group);
+  if (auto index = environment_.topics->Find(name); index.ok()) return index;
+  return environment_.topic_manager->OpenTopic(name, LookupTopicOptions());
+}
+
 absl::Status Queues::Reject(const HeldRecord& job, const RecordView& record,
                             std::string_view dead_letter_topic, const Rejection& why,
                             Receipt* receipt) {
@@ -141,18 +148,22 @@ absl::Status Queues::Reject(const HeldRecord& job, const RecordView& record,
   const std::string& group = job.queue->key.group;
   DeadLetter dead_letter(record, group, deliveries, why.reason);
   if (!why.details.empty()) dead_letter.Add(DeadLetter::kDetails, why.details);
-  JobOutcomes outcomes(*environment_.topics, group);
   const std::string id = JobIdOf(*job.topic, group, record);
-  if (outcomes.topic() != nullptr) dead_letter.Add(kDeadJobIdHeader, id);
+  dead_letter.Add(kDeadJobIdHeader, id);
   const ProducerRecord& copy = dead_letter.record();
   EVENTLOG_RETURN_IF_ERROR(environment_.topics->CheckContains(job.topic.get()));
   EVENTLOG_ASSIGN_OR_RETURN(const auto topic,
                             environment_.topic_manager->OpenTopic(dead_letter_topic, {}));
   EVENTLOG_RETURN_IF_ERROR(topic->CheckCopy(copy));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto index, OpenJobIndex(group));
   EVENTLOG_RETURN_IF_ERROR(environment_.replicator->AwaitReplicas(*topic));
-  std::vector<WritePart> parts = {{.partition = topic->partition(topic->Route(copy)),
-                                   .records = {&copy, 1},
-                                   .receipt = receipt}};
+  const int32_t partition = topic->Route(copy);
+  std::vector<WritePart> parts = {
+      {.partition = topic->partition(partition), .records = {&copy, 1}, .receipt = receipt}};
+  JobIndexEntries entries;
+  entries.AddDead(id, record.key(), *topic, partition);
+  if (index != topic) parts.push_back({index->partition(0), entries.records()});
+  JobOutcomes outcomes(*environment_.topics, group);
   if (outcomes.topic() != nullptr && outcomes.topic() != topic.get()) {
     const std::string_view message = copy.headers.Last(DeadLetter::kMessage).value_or("");
     EVENTLOG_RETURN_IF_ERROR(outcomes.Add(id, JobState::kDead, deliveries, message));

@@ -61,8 +61,9 @@ class Queues final : public CheckpointedTopic {
   absl::Status GiveBack(const HeldRecord& record, absl::Duration delay);
   // Like ShareConsumer::ExemptFromIsolation. Fails like Release.
   absl::Status Exempt(const HeldRecord& record);
-  // Writes the dead letter and the outcome atomically with the acknowledgement. Creates the topic
-  // if necessary. `record` is the job's record, and `receipt` is set if a guest made the request.
+  // Writes the dead letter, its index entry and the outcome atomically with the acknowledgement.
+  // Creates the first two topics if necessary. `record` is the job's record, and `receipt` is set
+  // if a guest made the request.
   absl::Status Reject(const HeldRecord& job, const RecordView& record,
                       std::string_view dead_letter_topic, const Rejection& why,
                       Receipt* receipt = nullptr);
@@ -100,6 +101,7 @@ class Queues final : public CheckpointedTopic {
   absl::Status Change(const HeldRecord& record, const ShareRange& change,
                       absl::FunctionRef<void()> apply);
   absl::StatusOr<std::shared_ptr<TopicState>> OpenTopic();
+  absl::StatusOr<std::shared_ptr<TopicState>> OpenJobIndex(std::string_view group);
   absl::StatusOr<int64_t> Append(absl::Span<const ProducerRecord> records);
   // Writes the acknowledgements and `parts` in one atomic write.
   absl::Status WriteAccepted(std::vector<WritePart> parts, Acknowledgements* accepted);

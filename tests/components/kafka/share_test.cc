@@ -83,6 +83,25 @@ TEST_CASE("Kafka clients and in-process workers share a queue and accept each re
       std::all_of(accepted.begin(), accepted.end(), [](const auto& times) { return times == 1; }));
 }
 
+TEST_CASE("a redriven job reaches the Kafka clients of its share group, and no others", "[kafka]") {
+  OneMember group;
+  ShareClient other(group.broker.address(), "other", "m", "t");
+  CHECK(other.Take(1).empty());
+  Log& log = group.broker.log();
+  REQUIRE(log.OpenTopic("t")->Append({.key = "ann", .value = "a"}).ok());
+  CHECK(group.member->Take(10) == Offsets{0});
+  CHECK(group.member->Acknowledge(0, Type::kReject) == ErrorCode::kNone);
+  REQUIRE(Redrive(&log, {.group = "g"})->moved == 1);
+  REQUIRE(log.OpenTopic("t")->Append({.value = "b"}).ok());
+  const auto fetched = group.member->Fetch(10);
+  REQUIRE(fetched.acquired_records.size() == 1);
+  CHECK(fetched.acquired_records[0].first_offset == 1);
+  CHECK(other.Take(10) == Offsets{0, 2});
+  const auto response = other.client()->Call<FetchResponse>(FetchFrom("t", 0, 0), 12);
+  const std::string bytes = response.topics.at(0).partitions.at(0).records.Join();
+  CHECK((bytes.find("ann") != std::string::npos && bytes.find("ann") == bytes.rfind("ann")));
+}
+
 TEST_CASE("a share client's records are released immediately when it disconnects", "[kafka]") {
   OneMember group;
   Append(&group.broker.log(), 3);

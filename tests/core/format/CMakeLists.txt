@@ -1,4 +1,5 @@
 eventlog_test(format
+  addressed_key_test.cc
   arena_chunk_test.cc
   catalog_file_test.cc
   change_test.cc

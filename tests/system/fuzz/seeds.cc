@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "core/format/fixtures.h"
+#include "engine/queues/job_index.h"
 #include "eventlog/serde.h"
 #include "format/change.h"
 #include "format/compression.h"
@@ -300,6 +301,8 @@ void AddShareStates(SeedMaker* seeds) {
       .Add("truncated", "\x7f\xff\xff\xff");
   seeds->Of("job_id")
       .Add("valid", "AAAAAAAAAAAAAAAAAAAAAQ.2.17.3")
+      .Add("index key", internal::JobIndexKeyOf("AAAAAAAAAAAAAAAAAAAAAQ.2.17.3"))
+      .Add("index value", "w.dead-letters AAAAAAAAAAAAAAAAAAAAAQ.0.5.0")
       .Add("negative", "AAAAAAAAAAAAAAAAAAAAAQ.2.-17.3")
       .Add("overflow", "AAAAAAAAAAAAAAAAAAAAAQ.2.9223372036854775807.3")
       .Add("empty", "")

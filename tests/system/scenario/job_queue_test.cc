@@ -1,5 +1,6 @@
-// Tests of JobQueue, of redrives, of giving jobs back, and of jobs that are delayed or deleted by
-// retention.
+// Tests of JobQueue, of giving jobs back, of the order of retries, and of jobs that are delayed or
+// deleted by retention.
+#include <random>
 #include <set>
 #include <string>
 #include <thread>
@@ -9,62 +10,10 @@
 #include "eventlog/testing/manual_clock.h"
 #include "support/catch.h"
 #include "support/worlds.h"
+#include "system/scenario/jobs.h"
 
 namespace eventlog::test {
 namespace {
-
-struct Jobs {
-  explicit Jobs(World world, TopicOptions its_options = {})
-      : place(world), topic_options(std::move(its_options)) {
-    Open();
-  }
-  void Open() {
-    worker = ShareConsumer();
-    log = Log();
-    LogOptions options = place.options();
-    options.clock = &clock;
-    options.observer = [this](const LogEvent& event) {
-      if (event.kind == LogEvent::Kind::kUnreadDeleted) warnings.emplace_back(event.message);
-    };
-    log = OpenLog(options);
-    topic = log.OpenTopic("jobs", topic_options).value();
-    queue = JobQueue::Open(topic, "w").value();
-  }
-  void StartWorker() {
-    worker = log.NewShareConsumer({.group = "w", .topics = {"jobs"}, .wait_for_timestamp = true})
-                 .value();
-  }
-  void RecordOutcomes() {
-    log.OpenTopic(JobQueue::OutcomeTopicOf("w"),
-                  {.partitions = 3, .cleanup_policy = CleanupPolicy::kCompact})
-        .value();
-  }
-  std::string Put(const std::string& value, absl::Duration delay = {}) {
-    const RecordMetadata stored =
-        topic.Append({.value = value, .timestamp = clock.Now() + delay}).value();
-    return queue.IdAt(stored.partition, stored.offset).value();
-  }
-  std::string Take(ConsumerRecords* job) {
-    REQUIRE(worker.Poll(absl::ZeroDuration(), job).ToString() == "OK");
-    return job->empty() ? "" : std::string((*job)[0].value());
-  }
-  void RejectAll() {
-    for (ConsumerRecords job; !Take(&job).empty();) REQUIRE(worker.Reject(job[0], "bad").ok());
-  }
-  int64_t RedriveAll() { return Redrive(&log, {.group = "w"}).value().moved; }
-  std::string_view StateOf(const std::string& id) const {
-    return JobStateName(queue.Describe(id).value().state);
-  }
-
-  Place place;
-  const TopicOptions topic_options;
-  ManualClock clock;
-  std::vector<std::string> warnings;
-  Log log;
-  Topic topic;
-  JobQueue queue;
-  ShareConsumer worker;
-};
 
 TEST_CASE("Describe follows a job from its append to its outcome", "[scenario]") {
   Jobs jobs(AnyWorld());
@@ -88,6 +37,9 @@ TEST_CASE("Describe follows a job from its append to its outcome", "[scenario]")
   REQUIRE(jobs.Take(&job) == "job");
   SECTION("without outcomes") {
     REQUIRE(jobs.worker.Reject(job[0], "bad").ok());
+    CHECK(jobs.StateOf(id) == "dead");
+    CHECK(jobs.queue.Describe(id)->outcome == "bad");
+    REQUIRE(DeadJobs(&jobs.log, {.group = "w"}).Discard({id}).ok());
     CHECK(jobs.StateOf(id) == "finished");
   }
   SECTION("dead") {
@@ -259,85 +211,6 @@ TEST_CASE("a read-only log counts jobs, and cannot cancel them", "[scenario]") {
   CHECK(ReasonOf(queue.Cancel(id).status()) == ErrorReason::kReadOnly);
 }
 
-TEST_CASE("a job keeps its ID across redrives and restarts", "[scenario]") {
-  Jobs jobs(World::kMemoryFileSystem, {.partitions = 2});
-  const bool dies_without_outcomes = GENERATE(false, true);
-  if (!dies_without_outcomes) jobs.RecordOutcomes();
-  std::set<std::string> ids;
-  for (int i = 0; i < 5; ++i) ids.insert(jobs.Put("job"));
-  for (int round = 0; round < 2; ++round) {
-    jobs.StartWorker();
-    jobs.RejectAll();
-    jobs.RecordOutcomes();
-    CHECK(jobs.RedriveAll() == 5);
-    jobs.Open();
-    std::set<std::string> listed;
-    for (JobFilter page = {.limit = 1}; !jobs.queue.List(page)->empty();) {
-      page.after = jobs.queue.List(page)->front().id;
-      REQUIRE(listed.insert(page.after).second);
-      CHECK(jobs.StateOf(page.after) == "waiting");
-    }
-    CHECK(listed == ids);
-  }
-  const std::string cancelled = ids.extract(ids.begin()).value();
-  CHECK(jobs.queue.Cancel(cancelled).value());
-  CHECK(jobs.StateOf(cancelled) == "cancelled");
-  jobs.StartWorker();
-  ConsumerRecords job;
-  REQUIRE(jobs.Take(&job) == "job");
-  const std::string accepted = ids.extract(jobs.queue.IdOf(job[0])).value();
-  CHECK(jobs.StateOf(accepted) == "running");
-  REQUIRE(jobs.worker.Accept(job[0]).ok());
-  CHECK(jobs.StateOf(accepted) == "finished");
-  jobs.RejectAll();
-  for (const std::string& id : ids) CHECK(jobs.StateOf(id) == "dead");
-}
-
-TEST_CASE("a redriven record is a new job for other groups and in a recreated topic",
-          "[scenario]") {
-  Jobs jobs(AnyWorld());
-  jobs.RecordOutcomes();
-  const std::string id = jobs.Put("job");
-  jobs.StartWorker();
-  jobs.RejectAll();
-  SECTION("another group") {
-    REQUIRE(jobs.RedriveAll() == 1);
-    const JobQueue other = JobQueue::Open(jobs.topic, "other").value();
-    CHECK(other.IdAt(0, 1).value() != id);
-    CHECK(other.Describe(id)->offset == 0);
-    CHECK(jobs.queue.Describe(id)->offset == 1);
-  }
-  SECTION("a recreated topic") {
-    REQUIRE(jobs.log.DeleteTopic("jobs").ok());
-    const JobQueue queue = JobQueue::Open(jobs.log.OpenTopic("jobs").value(), "w").value();
-    REQUIRE(jobs.RedriveAll() == 1);
-    const std::string redriven = queue.IdAt(0, 0).value();
-    CHECK(redriven != id);
-    CHECK(queue.Describe(redriven)->state == JobState::kWaiting);
-  }
-}
-
-TEST_CASE("a redrive without outcomes adds no header, and can select one topic", "[scenario]") {
-  Jobs jobs(AnyWorld());
-  CHECK(jobs.RedriveAll() == 0);
-  CHECK(ReasonOf(Redrive(&jobs.log, {}).status()) == ErrorReason::kInvalidOption);
-  CHECK(ReasonOf(Redrive(&jobs.log, {.group = "w", .dead_letter_topic = "typo"}).status()) ==
-        ErrorReason::kUnknownTopic);
-  jobs.Put("job");
-  jobs.StartWorker();
-  jobs.RejectAll();
-  std::vector<int64_t> kept;
-  const auto note = [&kept](const TopicPartitionOffset& letter, const absl::Status&) {
-    kept.push_back(letter.offset);
-  };
-  CHECK(Redrive(&jobs.log, {.group = "w", .topic = "other", .on_kept = note})->kept == 1);
-  CHECK(kept == std::vector<int64_t>{1});
-  CHECK(Redrive(&jobs.log, {.group = "w", .topic = "jobs"})->moved == 1);
-  ConsumerRecords job;
-  REQUIRE(jobs.Take(&job) == "job");
-  CHECK(job[0].headers().empty());
-}
-
 TEST_CASE("GiveBack uses no attempt, also across a restart", "[scenario]") {
   Jobs jobs(AnyWorld());
   jobs.Put("job");
@@ -434,63 +307,67 @@ TEST_CASE("a job with the immediate header is due regardless of its timestamp", 
   CHECK(jobs.Take(&job) == "now");
 }
 
-std::vector<std::string> DeadValues(const DeadJobs& dead, std::size_t limit = 100,
-                                    std::string_view after = "") {
-  std::vector<std::string> values;
-  const std::vector<DeadJob> page = dead.List(limit, after).value();
-  for (const DeadJob& job : page) values.push_back(*job.letter.value);
-  return values;
-}
-
-TEST_CASE("dead jobs can be listed, retried and discarded one by one", "[scenario]") {
-  using Values = std::vector<std::string>;
-  Jobs jobs(AnyWorld());
-  if (GENERATE(false, true)) jobs.RecordOutcomes();
-  const DeadJobs dead(&jobs.log, {.group = "w"});
-  CHECK(*dead.Count() == 0);
-  Values ids;
-  for (const char* const value : {"a", "b", "c", "d"}) ids.push_back(jobs.Put(value));
-  jobs.StartWorker();
-  ConsumerRecords job;
-  while (!jobs.Take(&job).empty()) REQUIRE(jobs.worker.Reject(job[0], "bad", "trace").ok());
-  const DeadJob found = dead.Find(ids[1]).value();
-  CHECK((found.job.id == ids[1] && found.job.offset == 1 && found.job.delivery_count == 1));
-  CHECK((found.topic == "jobs" && found.job.outcome == "bad" && found.details == "trace"));
-  CHECK(DeadValues(dead, 2, ids[0]) == Values{"b", "c"});
-
-  CHECK(ReasonOf(dead.Retry({ids[1], "unknown"})) == ErrorReason::kUnknownJob);
-  REQUIRE(dead.Retry({ids[1]}).ok());
-  CHECK(ReasonOf(dead.Retry({ids[1]})) == ErrorReason::kUnknownJob);
-  REQUIRE(dead.Discard({ids[2]}).ok());
-  REQUIRE(jobs.Take(&job) == "b");
-  CHECK_FALSE(job[0].headers().Last(DeadLetter::kDetails).has_value());
-  REQUIRE(jobs.worker.Accept(job[0]).ok());
-  CHECK(DeadValues(dead) == Values{"a", "d"});
-  CHECK(DeadValues(dead, 1, ids[1]) == Values{"d"});
-  if (GENERATE(false, true)) {
-    CHECK(jobs.RedriveAll() == 2);
-  } else {
-    REQUIRE(dead.Discard({ids[0]}).ok());
-    CHECK(ReadTopic(&jobs.log, "w.dead-letters").size() == 1);
-    CHECK(DeadValues(dead, 1, ids[1]) == Values{"d"});
-    CHECK(*dead.Purge() == 1);
-    CHECK(jobs.Take(&job) == "");
+TEST_CASE("Count agrees with List for a long backlog with delayed and failed jobs", "[scenario]") {
+  Jobs jobs(AnyWorld(), {.durability = Durability::kProcess, .segment_bytes = 64 << 10});
+  std::mt19937 random(GENERATE(1, 2));
+  int64_t delayed = 0;
+  for (int i = 0; i < 20'000; ++i) {
+    const bool is_delayed = random() % 3000 == 0;
+    const absl::Time due = jobs.clock.Now() + absl::Hours(is_delayed ? 1 : 0);
+    REQUIRE(jobs.topic.Append({.value = "a job of some length", .timestamp = due}).ok());
+    delayed += is_delayed ? 1 : 0;
   }
-  CHECK(ReadTopic(&jobs.log, "w.dead-letters").empty());
-  CHECK(ReadTopic(&jobs.log, "w.dead-letters.removed").empty());
+  jobs.StartWorker();
+  ConsumerRecords job;
+  REQUIRE(jobs.Take(&job) != "");
+  REQUIRE(jobs.worker.Release(job[0]).ok());
+  REQUIRE(jobs.Take(&job) != "");
+  CHECK(*jobs.queue.Count() ==
+        JobCounts{.delayed = delayed + 1, .waiting = 19'998 - delayed, .running = 1});
+  CHECK(std::ssize(*jobs.queue.List({.state = JobState::kDelayed})) == delayed + 1);
 }
 
-TEST_CASE("a dead job whose own record is deleted can still be retried", "[scenario]") {
-  Jobs jobs(AnyWorld());
-  jobs.Put("old");
-  jobs.StartWorker();
-  jobs.RejectAll();
-  REQUIRE(jobs.topic.DeleteRecords(0, 1).ok());
-  CHECK(*DeadJobs(&jobs.log, {.group = "w", .topic = "another"}).Count() == 0);
-  const DeadJobs dead(&jobs.log, {.group = "w", .topic = "jobs"});
-  REQUIRE(dead.Retry({dead.List().value().at(0).job.id}).ok());
+// Jobs with the value "slow" fail after 30 s, and the others succeed after 10 ms.
+absl::Duration WorkUntil(Jobs* jobs, const std::string& last) {
+  const absl::Time start = jobs->clock.Now();
   ConsumerRecords job;
-  CHECK(jobs.Take(&job) == "old");
+  for (std::string value; (value = jobs->Take(&job)) != last;) {
+    REQUIRE(value != "");
+    jobs->clock.Advance(value == "slow" ? absl::Seconds(30) : absl::Milliseconds(10));
+    REQUIRE((value == "slow" ? jobs->worker.Release(job[0]) : jobs->worker.Accept(job[0])).ok());
+  }
+  return jobs->clock.Now() - start;
+}
+
+TEST_CASE("behind jobs that time out, a job waits at most twice as long as in arrival order",
+          "[scenario]") {
+  Jobs jobs(World::kMemoryLog);
+  const int healthy = GENERATE(0, 5000);
+  for (int i = 0; i < 100; ++i) jobs.Put("slow");
+  for (int i = 0; i < healthy; ++i) jobs.Put("quick");
+  jobs.Put("last");
+  jobs.StartWorker();
+  const absl::Duration in_order = 100 * absl::Seconds(30) + healthy * absl::Milliseconds(10);
+  const absl::Duration waited = WorkUntil(&jobs, "last");
+  CHECK(waited <= 2 * in_order);
+  CHECK(waited >= 1.9 * in_order);  // nor do the retries starve
+}
+
+TEST_CASE("retries occupy at most half of the workers while other jobs wait", "[scenario]") {
+  Jobs jobs(World::kMemoryLog);
+  for (int i = 0; i < 8; ++i) jobs.Put("retry");
+  jobs.StartWorker();
+  std::vector<ConsumerRecords> workers(8);
+  for (ConsumerRecords& job : workers) REQUIRE(jobs.Take(&job) == "retry");
+  for (int i = 0; i < 100; ++i) jobs.Put("new");
+  for (const ConsumerRecords& job : workers) REQUIRE(jobs.worker.Release(job[0]).ok());
+  jobs.clock.Advance(absl::Seconds(1));
+  int retries = 0;
+  for (ConsumerRecords& job : workers) {
+    jobs.clock.Advance(absl::Seconds(1));
+    retries += jobs.Take(&job) == "retry" ? 1 : 0;
+  }
+  CHECK(retries == 4);
 }
 
 }  // namespace

@@ -20,7 +20,6 @@ from eventlog._jobs.same_key import PREVIOUS_HEADER, give_way
 from eventlog._jobs.schedule import parse_schedule
 from eventlog._jobs.signature import Signature
 from eventlog._jobs.task import Task, call_of
-from eventlog._topics.topic import record_at
 from eventlog._worker.attempt import ChildHook, Handling, Hook
 from eventlog._worker.run import Capacity, Run
 
@@ -190,7 +189,7 @@ class Queue(Reader):
             ]
         last = after if after is None or isinstance(after, JobRef) else self.job(after)
         found = self._outcomes.jobs.list(state, limit, "" if last is None else stored_id_of(last))
-        records = (record_at(self._topic, job.partition, job.offset) for job in found)
+        records = (self._outcomes.record_at(job.partition, job.offset) for job in found)
         return [
             JobRef(self._outcomes, record.key if is_key_id(record.key) else job.id, record)
             for job, record in zip(found, records, strict=True)
@@ -198,11 +197,11 @@ class Queue(Reader):
         ]
 
     def counts(self) -> JobCounts:
-        """Counts the unfinished jobs. The cost grows with their number."""
+        """Counts the unfinished jobs, without reading a long backlog."""
         return JobCounts(*self._outcomes.jobs.count())
 
     def count_dead(self) -> int:
-        """Counts the dead jobs. The cost grows with their number."""
+        """Counts the dead jobs."""
         return self._outcomes.dead.count()
 
     def purge(self) -> int:
@@ -212,12 +211,11 @@ class Queue(Reader):
     def redrive(self, jobs: Iterable[JobRef[Any] | str] | None = None) -> int:
         """Moves these dead jobs, or all current ones, back to the queue, and returns their number. Each keeps its ID.
 
-        Their tries start again. A job that fails again during the call stays a dead letter. Raises `Error`:
-        "UNKNOWN_JOB" if one of `jobs` is not dead, and "GROUP_ACTIVE" while another call changes the dead jobs.
+        No other reader of the topic receives them. Their tries start again. A job that fails again during the call
+        stays a dead letter. Raises `Error`: "UNKNOWN_JOB" if one of `jobs` is not dead, and "GROUP_ACTIVE" while
+        another call changes the dead jobs.
         """
         outcomes = self._outcomes
-        if f"{outcomes.group}.dead-letters" in outcomes.log.native.topics():
-            outcomes.open()  # only a group that records outcomes keeps its IDs
         if jobs is None:
             return _core.redrive(outcomes.log.native, outcomes.group, self._topic.name, False)
         outcomes.dead.retry(ids := self._stored_ids(jobs))

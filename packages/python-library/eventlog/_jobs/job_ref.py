@@ -17,10 +17,9 @@ from eventlog._jobs.outcomes import ENQUEUED_HEADER, TYPES_HEADER, UNSTORED_HEAD
 from eventlog._jobs.registry import Registry
 from eventlog._jobs.signature import Signature
 from eventlog._topics.consumer import Consumer
-from eventlog._topics.topic import record_at
 
 JobState = Literal["delayed", "waiting", "running", "done", "dead", "cancelled", "finished"]
-"""A job is "finished" if it is never delivered again and has no stored outcome, as after a plain `put`."""
+"""A job is "finished" if it has ended without a stored outcome and is not dead, as after a plain `put`."""
 
 UNFINISHED = ("delayed", "waiting", "running")
 
@@ -179,7 +178,6 @@ class JobRef[R]:
 
     def retry(self) -> None:
         """Moves a dead job back to its queue, as `Queue.redrive` does. Raises `Error` ("UNKNOWN_JOB") for any other."""
-        self._outcomes.open()  # only a group that records outcomes keeps its IDs
         self._outcomes.dead.retry([stored_id_of(self)])
 
     def discard(self) -> None:
@@ -204,13 +202,23 @@ class JobRef[R]:
         return None
 
     def _is_stored(self) -> bool:
+        if self._stored_id is None:
+            self._stored_id = self._find_stored_id()
+        return self._stored_id is not None
+
+    def _find_stored_id(self) -> str | None:
+        """Retention may have deleted the first record of a job that has died."""
+        outcomes = self._outcomes
         try:
-            if self._stored_id is None and (record := self._outcomes.job_topic.latest(self._id)) is not None:
-                self._stored_id = self._outcomes.jobs.id_at(record.partition, record.offset)
+            record = outcomes.job_topic.latest(self._id)
+            if record is None and (dead := outcomes.find_dead(self._id)) is not None:
+                return dead.job.id
+            record = record or outcomes.job_topic.latest(_core.redriven_key_of(outcomes.group, self._id))
         except Error as error:
             if error.reason != "NO_KEY_INDEX":
                 raise
-        return self._stored_id is not None
+            return None
+        return None if record is None else outcomes.jobs.id_at(record.partition, record.offset)
 
     def _due_of(self, pending: Record) -> datetime | None:
         return pending.timestamp if pending.timestamp > from_millis(self._outcomes.log.native.now_millis()) else None
@@ -237,34 +245,26 @@ class JobRef[R]:
         return job
 
     def _describe(self) -> _core.JobDescription:
-        """A dead letter may outlive the job's record and outcome, and a group may record no outcomes."""
+        """A dead job of a topic that has been recreated has the ID of its dead letter."""
         self._is_stored()
         try:
-            job = self._outcomes.jobs.describe(self._stored_id or self._id)
+            return self._outcomes.jobs.describe(self._stored_id or self._id)
         except ValueError as error:
             raise Error(str(error), "UNKNOWN_JOB") from None
         except Error as error:
             if error.reason != "UNKNOWN_JOB" or (dead := self._find_dead()) is None:
                 raise
             return dead.job
-        return dead.job if job.state == "finished" and (dead := self._find_dead()) is not None else job
 
     def _find_dead(self) -> _core.DeadJob | None:
-        if self._record is not None and (dead := self._outcomes.find_dead_at(self._record)) is not None:
-            return dead
-        try:
-            return self._outcomes.dead.find(self._stored_id or self._id)
-        except Error as error:
-            if error.reason != "UNKNOWN_JOB":
-                raise
-            return None
+        return self._outcomes.find_dead(self._stored_id or self._id)
 
     def _stored(self) -> Record:
         if self._record is None:
             if (pending := self._pending()) is not None:
                 return pending
             job = self._describe()
-            record = record_at(self._outcomes.job_topic, job.partition, job.offset)
+            record = self._outcomes.record_at(job.partition, job.offset)
             if record is None or self._outcomes.jobs.id_at(record.partition, record.offset) != job.id:
                 if (dead := self._find_dead()) is None:
                     raise self._deleted("record")

@@ -66,13 +66,18 @@ class Outcomes:
     def jobs(self) -> _core.Jobs:
         return self._jobs.get()
 
-    def find_dead_at(self, record: _core.Record) -> _core.DeadJob | None:
-        """If the record is a dead letter that has not been removed, returns its job without a search."""
-        if record.topic == self.job_topic.name or record.topic not in self.log.native.topics():
-            return None
+    def record_at(self, partition: int, offset: int) -> _core.Record | None:
+        """Returns None if there is no such job any more."""
         try:
-            letters = _core.Jobs(native_of(open_topic(self.log, record.topic)), self.group)
-            return self.dead.find(letters.id_at(record.partition, record.offset))
+            return self.jobs.record_at(partition, offset)
+        except Error as error:
+            if error.reason not in ("UNKNOWN_JOB", "UNKNOWN_PARTITION"):
+                raise
+            return None
+
+    def find_dead(self, id: str) -> _core.DeadJob | None:
+        try:
+            return self.dead.find(id)
         except Error as error:
             if error.reason != "UNKNOWN_JOB":
                 raise

@@ -1,18 +1,19 @@
 """The jobs with one key, of which only one runs at a time: those of a unique string, or the ticks of a schedule.
 
 Each job lists its unfinished predecessors in a header, and is appended on the condition that the key has no newer
-record. The newest record therefore leads to all unfinished jobs, however long the key's history is.
+record. The newest record therefore leads to all unfinished jobs, however long the key's history is. Redriven jobs have
+a key of their own.
 """
 
 from typing import NamedTuple
 
 from eventlog._base.errors import Error
 from eventlog._base.time import to_millis
-from eventlog._core import JobDescription, Record
+from eventlog._core import JobDescription, Record, redriven_key_of
 from eventlog._jobs.job import Job, acknowledge, claim_of
 from eventlog._jobs.job_ref import UNFINISHED
 from eventlog._jobs.outcomes import Outcomes
-from eventlog._topics.topic import NEW, record_at
+from eventlog._topics.topic import NEW
 
 # The offset of the key's previous record or -1, and the offsets of its unfinished jobs, separated by spaces.
 PREVIOUS_HEADER = "__job.previous"
@@ -37,17 +38,18 @@ class SameKey:
         self._outcomes = outcomes
         last = outcomes.job_topic.latest(key)
         self.version = NEW if last is None else last.offset
-        self.unfinished = [] if last is None else self._find_unfinished(key, last)  # oldest first
+        offsets = [] if last is None else [(last.partition, offset) for offset in [*_offsets(last)[1:], last.offset]]
+        self._listed = self._siblings(offsets)
+        redriven = outcomes.job_topic.history(redriven_key_of(outcomes.group, key))
+        others = self._siblings([(record.partition, record.offset) for record in redriven])
+        self.unfinished = sorted([*self._listed, *others], key=lambda each: _place(each.job))  # oldest first
 
     def next_headers(self) -> dict[str, str]:
         """Returns the headers of a job that is appended with `version` as its expected version."""
-        return {PREVIOUS_HEADER: " ".join(map(str, [self.version, *(each.job.offset for each in self.unfinished)]))}
+        return {PREVIOUS_HEADER: " ".join(map(str, [self.version, *(each.job.offset for each in self._listed)]))}
 
-    def _find_unfinished(self, key: str, last: Record) -> list[Sibling]:
-        # A redriven job has the header of its original, so the records since that one have lists too.
-        recent = self._outcomes.job_topic.history(key, _offsets(last)[0] + 1) if _offsets(last) else [last]
-        offsets = {offset for record in recent for offset in [record.offset, *_offsets(record)[1:]]}
-        return [each for offset in sorted(offsets) if (each := self._sibling(last.partition, offset)) is not None]
+    def _siblings(self, places: list[tuple[int, int]]) -> list[Sibling]:
+        return [each for place in places if (each := self._sibling(*place)) is not None]
 
     def _sibling(self, partition: int, offset: int) -> Sibling | None:
         jobs = self._outcomes.jobs
@@ -57,9 +59,9 @@ class SameKey:
             if error.reason != "UNKNOWN_JOB":  # retention has deleted it
                 raise
             return None
-        if job.state not in UNFINISHED or job.offset != offset:  # or it is the original of a redriven job
+        if job.state not in UNFINISHED or _place(job) != (partition, offset):  # or it is the original of a redriven job
             return None
-        record = record_at(self._outcomes.job_topic, partition, offset)
+        record = self._outcomes.record_at(partition, offset)
         return None if record is None else Sibling(job, record)
 
 
@@ -70,8 +72,8 @@ def give_way(job: Job) -> float | None:
     """
     outcomes = claim_of(job).outcomes
     now = outcomes.log.native.now_millis()
-    others = [each for each in SameKey(outcomes, job.key).unfinished if each.job.offset != job.offset]
-    older = [each.job for each in others if each.job.offset < job.offset and not each.is_scheduled_after(now)]
+    others = [each for each in SameKey(outcomes, job.key).unfinished if _place(each.job) != _place(job)]
+    older = [each.job for each in others if _place(each.job) < _place(job) and not each.is_scheduled_after(now)]
     if not older and all(each.job.state != "running" for each in others):
         return None
     waited = (now - to_millis(job.timestamp)) / 1000
@@ -80,6 +82,10 @@ def give_way(job: Job) -> float | None:
     delay = max([poll if older else poll / 2, *retries])  # so that two jobs do not meet again
     acknowledge(job, lambda: claim_of(job).give_back(delay))
     return delay
+
+
+def _place(job: Job | JobDescription) -> tuple[int, int]:
+    return job.partition, job.offset
 
 
 def _offsets(record: Record) -> list[int]:

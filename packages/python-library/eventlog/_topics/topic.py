@@ -153,17 +153,6 @@ def native_of(topic: Topic) -> _core.Topic:
     return topic._native  # noqa: SLF001
 
 
-def record_at(topic: Topic, partition: int, offset: int) -> Record | None:
-    """Returns None if there is no such record any more."""
-    try:
-        records = log_of(topic).native.fetch(topic.name, partition, offset, 1)
-    except Error as error:
-        if error.reason not in ("BELOW_LOG_START", "BEYOND_HIGH_WATERMARK", "UNKNOWN_PARTITION"):
-            raise
-        return None
-    return records[0] if records and records[0].offset == offset else None
-
-
 def _open_in_child(log: LogState, name: str) -> _core.Topic:
     log.native.topic_settings(name)  # raises if the topic was deleted, instead of creating it again
     return log.native.topic(name, 0, [])

@@ -208,8 +208,8 @@ std::vector<ErrorCode> ShareRecords::Settle(const std::vector<Settled>& partitio
 // Reads whole batches of one partition in Kafka's wire format.
 class ShareRecords::Batches final : public internal::ShareReader {
  public:
-  Batches(internal::Partition* partition, const Limits& limits)
-      : partition_(partition), limits_(limits) {}
+  Batches(const SharedPartition& from, const Limits& limits)
+      : partition_(from.partition()), group_(from.queue->key.group), limits_(limits) {}
 
   int64_t end() const override { return EndOf(*partition_, limits_.isolation_level); }
   absl::StatusOr<int64_t> Read(const internal::SharePartition::Offer& offer, std::size_t most,
@@ -260,6 +260,9 @@ class ShareRecords::Batches final : public internal::ShareReader {
       current_ = 0;
       EVENTLOG_RETURN_IF_ERROR(partition_->Read(offset, kReadBytes, &cursor_, &batches_));
       if (batches_.empty()) return std::nullopt;
+      for (internal::StoredBatch& batch : batches_) {
+        EVENTLOG_RETURN_IF_ERROR(KeepOwnRecords(&group_, &batch));
+      }
       left_ = batches_.front().records;
       next_ = 0;
     }
@@ -293,6 +296,7 @@ class ShareRecords::Batches final : public internal::ShareReader {
   }
 
   internal::Partition* const partition_;
+  const std::string& group_;
   const Limits& limits_;
   internal::FetchCursor cursor_;
   std::vector<internal::StoredBatch> batches_;
@@ -440,7 +444,7 @@ ShareRecords::Taken ShareRecords::TakeFrom(const Source& source, internal::Share
                                           .delivery_count_limit = limits.delivery_count_limit};
   const std::string dead_letter_topic = DeadLetterTopicFor(from.queue->key.group);
   const absl::Duration lock_end = engine_->clock()->Monotonic() + limits.lock_duration;
-  Batches batches(from.partition(), limits);
+  Batches batches(from, limits);
   const auto records =
       internal::ShareAcquirer(engine_, from, retries, dead_letter_topic, engine_->log_time().Now())
           .Take({holder}, source.max_records, &batches, room);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "eventlog/status_macros.h"
+#include "format/addressed_key.h"
 #include "format/record.h"
 #include "format/record_views.h"
 #include "kafka/protocol/codecs.h"
@@ -185,6 +187,34 @@ void RemoveForeignCodec(ClientBatch* batch) {
   header.kafka_crc = 0;
   batch->body = batch->records = *body;
   batch->pin = body;
+}
+
+absl::Status KeepOwnRecords(const std::string* group, internal::StoredBatch* batch) {
+  internal::BatchHeader& header = batch->header;
+  const bool is_from_client = header.kafka_crc != 0 || header.writer.producer_id >= 0;
+  if (is_from_client || batch->records.find(internal::kAddressMark) == std::string_view::npos) {
+    return absl::OkStatus();
+  }
+  const auto body = std::make_shared<std::string>();
+  header.record_count = 0;
+  for (std::string_view left = batch->records; !left.empty();) {
+    internal::EncodedRecord encoded;
+    EVENTLOG_RETURN_IF_ERROR(internal::DecodeRecord(&left, &encoded));
+    ProducerRecord record = internal::ToProducerRecord(encoded);
+    if (const auto addressed = internal::DecodeAddressedKey(record.key.view())) {
+      if (group == nullptr || addressed->group != *group) continue;
+      record.key = addressed->key;
+    }
+    const std::size_t at = body->size();
+    body->resize(at + internal::EncodedRecordBytes(record, encoded.timestamp_delta_ms,
+                                                   encoded.offset_delta));
+    internal::EncodeRecord(body->data() + at, record, encoded.timestamp_delta_ms,
+                           encoded.offset_delta);
+    ++header.record_count;
+  }
+  header.attributes = internal::WithCodec(header.attributes, internal::Codec::kNone);
+  *batch = {.header = header, .position = batch->position, .records = *body, .pin = body};
+  return absl::OkStatus();
 }
 
 std::size_t BatchBytes(const internal::StoredBatch& batch) {

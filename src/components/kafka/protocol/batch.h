@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "format/record_batch.h"
 #include "kafka/protocol/error_code.h"
 #include "segment/batch_reader.h"
@@ -43,6 +44,10 @@ void StampBatch(int64_t now_ms, ClientBatch* batch);
 
 // Makes the batch uncompressed, unless its codec is one that the core library has.
 void RemoveForeignCodec(ClientBatch* batch);
+
+// Removes the records that are addressed to a share group (see format/addressed_key.h), except
+// those of `group`, which get their own keys. The batch keeps its offsets. DataLoss (kCorruptData).
+absl::Status KeepOwnRecords(const std::string* group, internal::StoredBatch* batch);
 
 // Returns the size of a stored batch in Kafka's wire format.
 std::size_t BatchBytes(const internal::StoredBatch& batch);

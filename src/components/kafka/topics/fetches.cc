@@ -26,6 +26,19 @@ net::PinnedBytes Join(const std::vector<internal::StoredBatch>& batches, std::si
   return {{memory.get(), bytes}, memory};
 }
 
+absl::Status ReadUnaddressed(internal::Partition* partition, int64_t offset, int64_t max_bytes,
+                             internal::FetchCursor* cursor,
+                             std::vector<internal::StoredBatch>* batches) {
+  absl::Status status = partition->Read(offset, std::max<int64_t>(max_bytes, 1), cursor, batches);
+  for (auto batch = batches->begin(); batch != batches->end(); ++batch) {
+    if (absl::Status kept = KeepOwnRecords(/*group=*/nullptr, &*batch); !kept.ok()) {
+      batches->erase(batch, batches->end());
+      return batches->empty() ? kept : absl::OkStatus();
+    }
+  }
+  return status;
+}
+
 }  // namespace
 
 // The state of a partition when a fetch started waiting on it.
@@ -203,7 +216,7 @@ bool Fetches::ReadFrom(const TopicFinder::Found& found, const FetchRequest::Part
   while (!is_full && room.Has(bytes, 1) && (offset < end || offset > answer->high_watermark)) {
     batches.clear();
     const int64_t left = std::min(room.bytes - bytes, kMaxReadBytes);
-    const absl::Status status = of->Read(offset, std::max<int64_t>(left, 1), &cursor, &batches);
+    const absl::Status status = ReadUnaddressed(of, offset, left, &cursor, &batches);
     // If valid records precede an error, return them and let the next fetch report the error.
     if (bytes == 0) answer->error_code = CodeOf(status);
     while (!batches.empty() && batches.back().header.base_offset >= end) batches.pop_back();

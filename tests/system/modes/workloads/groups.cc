@@ -196,6 +196,7 @@ class DeadJobRetries final : public Workload {
   }
   absl::StatusOr<int64_t> Check() override {
     EVENTLOG_RETURN_IF_ERROR(dead_.Count());
+    EVENTLOG_RETURN_IF_ERROR(other_reader_.Read(log_, /*is_immediate=*/false));
     return reader_.Read(log_, /*is_immediate=*/false);
   }
 
@@ -218,6 +219,7 @@ class DeadJobRetries final : public Workload {
   Topic output_;
   SeriesWriter writer_{&facts_.series[0]};
   SeriesReader reader_{&facts_.series[0], "dying.out", {.is_ordered = false}};
+  SeriesReader other_reader_{&facts_.series[0], "dying.in"};  // must not receive the retries
   std::optional<ShareConsumer> worker_;
 };
 

@@ -69,6 +69,60 @@ class Retention final : public Workload {
   Topic topic_;
 };
 
+// A queue whose jobs expire immediately, except for a series of reminders that are never due.
+class QueueRetention final : public Workload {
+ public:
+  using Workload::Workload;
+
+  absl::Status Open() override {
+    return OpenTopic("reminders", &topic_,
+                     {.partitions = 1,
+                      .compression_type = CompressionType::kNone,
+                      .retention = absl::Milliseconds(1),
+                      .segment_bytes = 64 << 10,
+                      .retain_for_groups = {"reminders"}});
+  }
+  absl::Status Change() override {
+    const Item item = writer_.Next();
+    const std::string reminder = item.value();
+    const std::string filler(12'000, 'f');
+    const ProducerRecord job = {.key = "job", .value = filler};
+    const absl::Time never = absl::FromUnixSeconds(100'000'000'000);
+    EVENTLOG_RETURN_IF_ERROR(
+        writer_.Finish(topic_.AppendAll({{.value = reminder, .timestamp = never}, job, job})));
+    if (!worker_.has_value()) {
+      EVENTLOG_ASSIGN_OR_RETURN(worker_, log_.NewShareConsumer({.group = "reminders",
+                                                                .topics = {"reminders"},
+                                                                .max_poll_records = 16,
+                                                                .wait_for_timestamp = true}));
+    }
+    ConsumerRecords jobs;
+    EVENTLOG_RETURN_IF_ERROR(worker_->Poll(absl::ZeroDuration(), &jobs));
+    WriteBatch done;
+    for (const RecordView& each : jobs) done.Accept(each);
+    return jobs.empty() ? absl::OkStatus() : log_.Write(done);
+  }
+  // Returns the number of removed records.
+  absl::StatusOr<int64_t> Check() override {
+    SeriesChecker reminders(&facts_.series[0], {});
+    reminders.Begin(is_current());
+    EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer, log_.NewConsumer({.topics = {"reminders"}}));
+    int64_t next = 0;
+    int64_t removed = 0;
+    EVENTLOG_RETURN_IF_ERROR(ReadToEnd(&consumer, [&](const RecordView& record) {
+      removed += record.offset() - std::exchange(next, record.offset() + 1);
+      return record.key() == "job" ? absl::OkStatus() : reminders.Add(record.value());
+    }));
+    EVENTLOG_RETURN_IF_ERROR(reminders.End());
+    return removed;
+  }
+
+ private:
+  Topic topic_;
+  SeriesWriter writer_{&facts_.series[0]};
+  std::optional<ShareConsumer> worker_;
+};
+
 class RecordDeletion final : public Workload {
  public:
   using Workload::Workload;
@@ -147,6 +201,7 @@ class Compaction final : public Workload {
 }  // namespace
 
 std::unique_ptr<Workload> NewRemovalWorkload(const WorkloadRequest& request) {
+  if (request.feature == "Retention of queues") return request.New<QueueRetention>();
   if (request.feature == "Retention") return request.New<Retention>();
   if (request.feature == "DeleteRecords") return request.New<RecordDeletion>();
   if (request.feature == "Compaction") return request.New<Compaction>();

@@ -188,8 +188,9 @@ class JobList {
     );
   }
 
-  /** @param {{ partition: number, offset: number }} job */
-  linkTo({ partition, offset }) {
+  /** The ID names the job's first record. Only its queue can read a redriven copy. @param {{ id: string }} job */
+  linkTo({ id }) {
+    const [partition = 0, offset = 0] = id.split('.').slice(1, 3).map(Number);
     return h('a', { href: link('topic', this.queue.topic, { partition, offset }) }, `${partition}:${offset}`);
   }
 
