@@ -40,7 +40,7 @@ from eventlog._jobs.registry import Registry
 from eventlog._jobs.write import Write
 from eventlog._topics.consumer import Consumer
 from eventlog._topics.log_state import LogState
-from eventlog._topics.retention import keep_jobs
+from eventlog._topics.retention import keep_jobs, open_own_topic
 from eventlog._topics.session import Session, Sessions
 from eventlog._topics.topic import Topic, alter_topic, open_topic
 from eventlog._worker.attempt import ChildHook, Handling, Hook
@@ -180,7 +180,8 @@ class Log:
         A failed job is retried after `backoff`, which doubles with each failure, up to an hour. After `tries` attempts
         it goes to the topic `<group>.dead-letters`. Both default to the values that this process has last passed for
         this queue, or else to one second and 20. timeout: as for `consumer`. keep: finished jobs and their outcomes
-        are deleted after at least this time, and unfinished jobs never. The log stores it; None changes nothing.
+        are deleted after at least this time, and unfinished jobs never. The log stores it; None changes nothing. A
+        topic that this call creates for the default group starts with seven days, and waits for its other groups.
         unknown_task_timeout: a job becomes a dead letter once workers have lacked its task for this long. The last
         value that this process has passed applies, or else eight hours.
         """
@@ -198,7 +199,7 @@ class Log:
         if retention is not None and "," in group:
             raise ValueError(f"keep needs a group whose name has no comma, not {group!r}")
         self._check_keeps_groups()
-        jobs = self.topic(topic)
+        jobs = open_own_topic(self._state, topic, group) if group == f"{topic}.workers" else self.topic(topic)
         if retention is not None:
             keep_jobs(self._state, topic, group, retention)
             Outcomes(jobs, group).keep(retention)
@@ -305,8 +306,9 @@ class Log:
         It calls `apply(transaction, record)` or `apply_page(transaction, records)`, which may be `async def`, and
         stores its offsets under `name` in the same transaction. That is a session for SQLAlchemy, and otherwise a
         connection. A failing record is retried, and holds back only its partition. It moves to the topic
-        `<name>.dead-letters` after `Reject`, or after `tries` attempts in one process. A failing page is split until
-        the record is found. `database`, and several processes, are as for `outbox`.
+        `<name>.dead-letters` after `Reject`, or after `tries` attempts in one process. An outage of the database uses
+        no attempt. A failing page is split until the record is found. `database`, and several processes, are as for
+        `outbox`.
         """
         if not callable(handler := apply or apply_page) or (apply and apply_page):
             raise TypeError("pass a function as either apply or apply_page")

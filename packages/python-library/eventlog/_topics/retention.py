@@ -3,8 +3,11 @@
 import math
 from typing import NamedTuple
 
+from eventlog._base.errors import Error
 from eventlog._topics.log_state import LogState
-from eventlog._topics.topic import alter_topic
+from eventlog._topics.topic import Topic, alter_topic, open_topic
+
+_DEFAULT_KEEP_SECONDS = 7 * 24 * 3600.0
 
 
 class TopicSettings(NamedTuple):
@@ -16,6 +19,21 @@ class TopicSettings(NamedTuple):
 
 def settings_of(log: LogState, topic: str) -> TopicSettings:
     return TopicSettings(*log.native.topic_settings(topic))
+
+
+def open_own_topic(log: LogState, topic: str, group: str) -> Topic:
+    """Opens the topic of a default group. A new one keeps finished jobs for a week, and waits for all groups."""
+    try:
+        settings_of(log, topic)
+    except Error as error:
+        if error.reason != "UNKNOWN_TOPIC":
+            raise
+        try:
+            return open_topic(log, topic, retention=_DEFAULT_KEEP_SECONDS, configs={"retain.for.groups": f"*,{group}"})
+        except Error as mismatch:
+            if mismatch.reason != "CONFIG_MISMATCH":  # another process has just created it
+                raise
+    return open_topic(log, topic)
 
 
 def keep_jobs(log: LogState, topic: str, group: str, seconds: float) -> None:

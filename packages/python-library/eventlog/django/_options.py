@@ -1,6 +1,5 @@
 """The settings of a backend, from its entry in TASKS. `eventlog` itself validates the values that are passed to it."""
 
-import math
 import os
 import sys
 from collections.abc import Mapping
@@ -29,7 +28,7 @@ class Options(NamedTuple):
     queues: tuple[str, ...]  # in priority order
     directory: str
     in_memory: bool | None  # None: under Django's test environment
-    keep: Duration
+    keep: Duration | None
     imports: tuple[str, ...]
     defaults: dict[str, Any]  # keyword arguments of Queue.task
     tasks: dict[str, dict[str, Any]]  # the same, by the path of the task
@@ -63,7 +62,7 @@ class Options(NamedTuple):
             unset = [name for name in own if own[name] is None and name != "time_limit"]
             tasks[path] = defaults | zone | {name: own[name] for name in own if name not in unset}
         imports = _names(options.get("imports", []), f"{where}['imports']")
-        keep = math.inf if options.get("keep") is None else options["keep"]  # replaces a value that the log stores
+        keep = options.get("keep")
         on_commit, database, relay = _transaction_options(options, where)
         priorities = _priorities(options.get("priorities", {}), f"{where}['priorities']", queues)
         hooks = {name: options[name] for name in _HOOKS if options.get(name) is not None}
@@ -115,9 +114,8 @@ class Options(NamedTuple):
             "unknown_task_timeout": self.unknown_task_timeout,
         }
 
-    def attempts_retention(self) -> float:
+    def attempts_retention(self, keep: float) -> float:
         """In seconds. The attempts of a job must outlast its retries, which are at most an hour apart."""
-        keep = self.keep.total_seconds() if isinstance(self.keep, timedelta) else self.keep
         return float(keep + self.for_queue()["tries"] * 3600)
 
     def for_task(self, path: str, *, scheduled: bool) -> dict[str, Any]:

@@ -19,6 +19,7 @@ from eventlog._base.time import from_millis
 from eventlog._jobs.call import DeferredJob
 from eventlog._jobs.signature import Signature
 from eventlog._jobs.task import call_of
+from eventlog._topics.retention import settings_of
 from eventlog.django._attempts import Attempts
 from eventlog.django._connections import Connections
 from eventlog.django._discovery import import_task
@@ -46,14 +47,15 @@ class Store:
         self.options = options
         self._tasks: dict[tuple[str, str], tuple[Runner, eventlog.Task[..., Any]]] = {}  # by queue and path
         self.queues = {name: self.open_queue(name, keep=options.keep) for name in options.queues}
-        retention = options.attempts_retention()
-        self._attempts = {
-            name: Attempts(log, f"{queue.name}.workers.attempts", retention) for name, queue in self.queues.items()
-        }
         self._log_state = state_of(self.queues[options.queues[0]]).log
+        keeps = {name: settings_of(self._log_state, queue.name).retention for name, queue in self.queues.items()}
+        self._attempts = {
+            name: Attempts(log, f"{queue.name}.workers.attempts", options.attempts_retention(keeps[name]))
+            for name, queue in self.queues.items()
+        }
         self.worker_id: str | None = None
         self._worker = Worker(
-            self.connections, self._end_job, lambda: self.worker_id, self.now, options.keep != math.inf
+            self.connections, self._end_job, lambda: self.worker_id, self.now, min(keeps.values()) != math.inf
         )
         self._is_bursting = False
         self._unimportable: set[str] = set()
