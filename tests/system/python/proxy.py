@@ -17,6 +17,7 @@ class Proxy:
         self._listener = socket.create_server(f"{self._folder.name}/.s.PGSQL.5432", family=socket.AF_UNIX)
         self._pairs: list[tuple[socket.socket, socket.socket]] = []
         self._frozen: set[socket.socket] = set()
+        self._freezes_at_commit = False
         self._acceptor = threading.Thread(target=self._accept, daemon=True)
         self._acceptor.start()
 
@@ -26,6 +27,9 @@ class Proxy:
     def freeze(self) -> None:
         """Drops the data of the current connections, whose sessions continue."""
         self._frozen = {end for pair in self._pairs for end in pair}
+
+    def freeze_at_commit(self) -> None:
+        self._freezes_at_commit = True
 
     def fail_over(self) -> None:
         """Like `freeze`, but ends the sessions."""
@@ -52,6 +56,9 @@ class Proxy:
     def _copy(self, source: socket.socket, target: socket.socket) -> None:
         with suppress(OSError):
             while data := source.recv(65536):
+                if self._freezes_at_commit and b"COMMIT" in data and b"COMMITTED" not in data:
+                    self._freezes_at_commit = False
+                    self.freeze()
                 if source not in self._frozen:
                     target.sendall(data)
             if source not in self._frozen:

@@ -322,7 +322,9 @@ def proxy(postgres: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[Proxy]:
 
 
 @pytest.mark.parametrize("kind", ["psycopg", "postgresql+asyncpg"])
-@pytest.mark.parametrize(("fault", "calls_before"), [("fail_over", "ab"), ("freeze", "abcd")])
+@pytest.mark.parametrize(
+    ("fault", "calls_before"), [("fail_over", "ab"), ("freeze", "abcd"), ("freeze_at_commit", "abcd")]
+)
 def test_a_dead_connection_is_left_but_a_slow_statement_is_awaited(
     shop: eventlog.Log, new_client: Callable[..., Client], proxy: Proxy, kind: str, fault: str, calls_before: str
 ) -> None:

@@ -72,6 +72,8 @@ class _JoinedLink(ConnectionLink):
 class _DjangoLink(ConnectionLink):
     """While handlers run, its connection is the thread's connection, so the ORM uses it."""
 
+    _runs_commit_hooks = True
+
     def __init__(self, wrapper: Any) -> None:
         super().__init__(wrapper.connection, OwnLoop())
         self._wrapper = wrapper

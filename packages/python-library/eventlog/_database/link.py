@@ -65,6 +65,8 @@ class Session(NamedTuple):
 class Link(ABC):
     """Used by one thread at a time. It keeps no state in a PostgreSQL session, which a pooler may share."""
 
+    _runs_commit_hooks = False  # of handlers, during which the session is idle
+
     def __init__(self, raw: Any, loop: OwnLoop) -> None:
         self.dialect: Dialect = "sqlite" if hasattr(raw, "in_transaction") else "postgres"
         self._raw = raw  # the driver's connection
@@ -261,7 +263,8 @@ class Link(ABC):
                 with self._watching():
                     transaction.__exit__(type(error), error, error.__traceback__)
                 raise
-            with self._watching(may_idle=True), self._blaming_handlers() if self._has_called else nullcontext():
+            may_idle = self._has_called and self._runs_commit_hooks
+            with self._watching(may_idle=may_idle), self._blaming_handlers() if self._has_called else nullcontext():
                 transaction.__exit__(None, None, None)
         finally:
             if self._session is not None and self._watchdog is not None and self._watchdog.has_fired:
