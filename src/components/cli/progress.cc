@@ -54,14 +54,14 @@ void Progress::Draw() {
   const absl::Duration start = clock->Monotonic();
   bool drawn = false;
   internal::MutexLock lock(&mutex_);
-  while (!ended_) {
+  do {  // even if the work has ended before this thread was scheduled
     const absl::Duration elapsed = clock->Monotonic() - start;
     if (work_.total >= kLargeInputBytes || elapsed >= kShowDelay) {
       Write(kErase + Line(work_, done_.load(std::memory_order_relaxed), elapsed));
       drawn = true;
     }
-    ended_changed_.WaitFor(&mutex_, kInterval);
-  }
+    if (!ended_) ended_changed_.WaitFor(&mutex_, kInterval);
+  } while (!ended_);
   if (drawn) Write(kErase);
 }
 
