@@ -157,7 +157,7 @@ absl::Status Supervisor::KillDuringFsync() {
 absl::Status Supervisor::FillDisk() {
   DiskFacts& disk = facts_->disk;
   disk.free_bytes = disk.rejections = 0;
-  disk.is_full = true;
+  disk.is_full = disk.was_full = true;
   // The workloads may not use up their preallocated space.
   EVENTLOG_RETURN_IF_ERROR(
       members_.RunUntil([&] { return disk.rejections > 0; }, absl::Seconds(1)));

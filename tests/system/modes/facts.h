@@ -99,6 +99,7 @@ struct ReaderFacts {
 // The disk of the logs (see full_disk.h).
 struct DiskFacts {
   std::atomic<bool> is_full;
+  std::atomic<bool> was_full;       // at any time, including now
   std::atomic<int64_t> free_bytes;  // while it is full: what the logs have released by truncation
   std::atomic<int64_t> rejections;  // how often a workload has received kDiskFull
 };

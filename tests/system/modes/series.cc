@@ -71,7 +71,11 @@ absl::Status SeriesChecker::Add(std::string_view value) {
   if (item.number < lane.complete || !lane.ahead.insert(item.number).second) {
     return Violation(fmt::format("item {} of lane {} is duplicated", item.number, item.lane));
   }
-  if (options_.is_ordered && item.number > lane.complete) {
+  if (options_.is_ordered && item.number < *lane.ahead.rbegin()) {
+    return Violation(fmt::format("item {} of lane {} is out of order", item.number, item.lane));
+  }
+  const bool may_skip = options_.may_have_rejected != nullptr && *options_.may_have_rejected;
+  if (options_.is_ordered && item.number > lane.complete && !may_skip) {
     return Violation(fmt::format("item {} of lane {} is missing, but item {} exists", lane.complete,
                                  item.lane, item.number));
   }

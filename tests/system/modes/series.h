@@ -56,6 +56,8 @@ class SeriesChecker {
     bool is_ordered = true;  // each lane arrives in order
     // False: items that were acknowledged before a restore need not arrive.
     bool survives_restore = true;
+    // Once it is set, unacknowledged items may be missing before later ones.
+    const std::atomic<bool>* may_have_rejected = nullptr;
   };
 
   SeriesChecker(const SeriesFacts* facts, Options options) : facts_(facts), options_(options) {}

@@ -100,7 +100,9 @@ class Producing final : public Workload {
   Topic topic_;
   Producer producer_;
   SeriesWriter writer_{&facts_.series[0]};
-  SeriesReader reader_{&facts_.series[0], "produced"};
+  // A full disk may reject one sent record and accept the next (promise "refused-records").
+  SeriesReader reader_{
+      &facts_.series[0], "produced", {.may_have_rejected = &member_.facts().disk.was_full}};
 };
 
 // All processes extend the same lanes. A conditional append ensures that each item exists once.
