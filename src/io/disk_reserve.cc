@@ -19,7 +19,7 @@ constexpr int64_t kFreeMarginBytes = 128 << 10;
 // Returns the share of the stored records. It changes only when they double, so that the reserve
 // file rarely grows.
 int64_t ShareOfStored(int64_t stored_bytes) {
-  constexpr uint64_t kLeastBytes = 128 << 10;
+  constexpr uint64_t kLeastBytes = 160 << 10;  // a queue may have to create two topics
   constexpr uint64_t kMostBytes = 64 << 20;
   const uint64_t share = std::bit_floor(static_cast<uint64_t>(stored_bytes)) / 16;
   return static_cast<int64_t>(std::clamp(share, kLeastBytes, kMostBytes));
