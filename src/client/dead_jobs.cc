@@ -65,7 +65,7 @@ class DeadJobRemover {
     EVENTLOG_RETURN_IF_ERROR(reader_.Open());
     EVENTLOG_RETURN_IF_ERROR(log_->CheckWritable());
     if (reader_.letters() == nullptr) return absl::OkStatus();
-    EVENTLOG_ASSIGN_OR_RETURN(member_, log_->NewConsumer({.group = reader_.letters()->group()}));
+    EVENTLOG_ASSIGN_OR_RETURN(member_, reader_.letters()->Join(/*reads=*/false));
     return reader_.letters()->Load();
   }
 

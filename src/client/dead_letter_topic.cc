@@ -2,14 +2,27 @@
 
 #include <algorithm>
 
+#include "base/error.h"
 #include "client/existing_topic.h"
 #include "client/handle_access.h"
 #include "engine/queues/job_index.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/dead_jobs.h"
 #include "eventlog/status_macros.h"
+#include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {
+
+absl::StatusOr<Consumer> DeadLetterTopic::Join(bool reads) const {
+  ConsumerOptions options = {.group = group(), .auto_offset_reset = AutoOffsetReset::kEarliest};
+  if (reads) options.topics = {std::string(topic_.name())};
+  absl::StatusOr<Consumer> consumer = log_->NewConsumer(options);
+  if (ReasonOf(consumer.status()) != ErrorReason::kGroupActive) return consumer;
+  return MakeError(ErrorReason::kGroupActive,
+                   fmt::format("another redrive, retry or discard is changing the topic {}; try "
+                               "again when it has finished",
+                               topic_.name()));
+}
 
 absl::Status DeadLetterTopic::Load() {
   if (ClusterOf(HandleAccess::State(topic_)) != nullptr) return absl::OkStatus();

@@ -28,7 +28,9 @@ class DeadLetterTopic {
   const Topic& topic() const { return topic_; }
   // The exclusive group of everything that removes records. It stores the position of a redrive.
   std::string group() const { return std::string(topic_.name()) + ".redrive"; }
-  // Call it before the other methods. To remove records, join group() first.
+  // Joins group(), and also reads the topic if `reads`. FailedPrecondition (kGroupActive).
+  absl::StatusOr<Consumer> Join(bool reads) const;
+  // Call it before the methods below. To remove records, call Join first.
   absl::Status Load();
   // Returns the ID of a record as if it were a job.
   std::string IdOf(const RecordView& letter) const;

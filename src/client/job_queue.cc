@@ -1,6 +1,7 @@
 // Implements JobQueue.
 #include "eventlog/job_queue.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -97,6 +98,30 @@ class JobQueueState {
       EVENTLOG_ASSIGN_OR_RETURN(moves, MovesOf(id));
       if (moves.empty() || moves.back().entry == last) return job;
     }
+  }
+
+  absl::StatusOr<JobCounts> Count(bool reads_all) const {
+    EVENTLOG_ASSIGN_OR_RETURN(const std::vector<int64_t> ends, Ends());
+    JobCounts counts;
+    int32_t partition = 0;
+    for (const int64_t end : ends) {
+      EVENTLOG_RETURN_IF_ERROR(ScannerOf(partition++).Count(end, reads_all, &counts));
+    }
+    return counts;
+  }
+
+  // Returns whether another queue of the topic has had dead jobs.
+  absl::StatusOr<bool> MayHaveForeignRedrives() const {
+    const Log log = BorrowLog();
+    EVENTLOG_ASSIGN_OR_RETURN(const std::vector<std::string> topics, log.ListTopics());
+    EVENTLOG_ASSIGN_OR_RETURN(const std::vector<std::string> groups, log.ListGroups());
+    const auto is_here = [this](const auto& start) { return start.topic == *topic_->name(); };
+    for (const std::string& group : groups) {
+      if (group == group_ || std::ranges::count(topics, JobIndexTopicOf(group)) == 0) continue;
+      EVENTLOG_ASSIGN_OR_RETURN(const auto starts, log.CommittedOffsets(group));
+      if (std::ranges::any_of(starts, is_here)) return true;
+    }
+    return false;
   }
 
   absl::Status CheckWritable() const {
@@ -262,13 +287,10 @@ absl::StatusOr<std::vector<JobDescription>> JobQueue::List(const JobFilter& filt
 
 absl::StatusOr<JobCounts> JobQueue::Count() const {
   if (state_ == nullptr) return ClosedJobQueue();
-  EVENTLOG_ASSIGN_OR_RETURN(const std::vector<int64_t> ends, state_->Ends());
-  JobCounts counts;
-  int32_t partition = 0;
-  for (const int64_t end : ends) {
-    EVENTLOG_RETURN_IF_ERROR(state_->ScannerOf(partition++).Count(end, &counts));
-  }
-  return counts;
+  EVENTLOG_ASSIGN_OR_RETURN(const JobCounts counts, state_->Count(/*reads_all=*/false));
+  if (counts.waiting <= internal::kExactlyCounted) return counts;
+  EVENTLOG_ASSIGN_OR_RETURN(const bool may_be_too_high, state_->MayHaveForeignRedrives());
+  return may_be_too_high ? state_->Count(/*reads_all=*/true) : counts;
 }
 
 absl::StatusOr<bool> JobQueue::Cancel(std::string_view id) const {

@@ -10,9 +10,6 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// Count reads a range of up to this many offsets, because some of them may not be jobs.
-constexpr int64_t kExactlyCounted = 1000;
-
 JobState StateOfDelivered(const JobRange& range) {
   if (range.is_held) return JobState::kRunning;
   return range.wait_ms > 0 ? JobState::kDelayed : JobState::kWaiting;
@@ -76,21 +73,23 @@ absl::Status JobScanner::Scan(int64_t begin, int64_t end,
   return VisitRanges(begin, end, read);
 }
 
-absl::Status JobScanner::Count(int64_t end, JobCounts* counts) {
+absl::Status JobScanner::Count(int64_t end, bool reads_all, JobCounts* counts) {
   return VisitRanges(0, end, [&](const JobRange& range, absl::Time now) {
-    return CountStartOf(range, now, counts);
+    return CountStartOf(range, now, reads_all, counts);
   });
 }
 
 absl::StatusOr<int64_t> JobScanner::CountStartOf(const JobRange& range, absl::Time now,
-                                                 JobCounts* counts) {
+                                                 bool reads_all, JobCounts* counts) {
   if (range.deliveries > 0) {
     CountOne(StateOfDelivered(range), counts);
     return range.end;
   }
-  EVENTLOG_ASSIGN_OR_RETURN(const int64_t waiting_end, EndOfWaiting(range, now));
-  counts->waiting += waiting_end - range.begin;
-  if (waiting_end > range.begin) return waiting_end;
+  if (!reads_all) {
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t waiting_end, EndOfWaiting(range, now));
+    counts->waiting += waiting_end - range.begin;
+    if (waiting_end > range.begin) return waiting_end;
+  }
   const int64_t end = std::min(range.end, range.begin + kExactlyCounted);
   EVENTLOG_RETURN_IF_ERROR(records_.Read(range.begin, end, [&](const RecordView& record) {
     CountOne(UnfinishedJobOf(range, record, now).state, counts);

@@ -17,6 +17,9 @@
 
 namespace eventlog::inline v1::internal {
 
+// Count reads a range of up to this many offsets, because some of them may not be jobs.
+inline constexpr int64_t kExactlyCounted = 1000;
+
 struct UnfinishedJob {
   const RecordView& record;
   JobState state = JobState::kWaiting;
@@ -44,8 +47,9 @@ class JobScanner {
   // not call into the log.
   absl::Status Scan(int64_t begin, int64_t end,
                     absl::FunctionRef<bool(const UnfinishedJob&)> visit);
-  // Adds the unfinished jobs below `end` to *counts.
-  absl::Status Count(int64_t end, JobCounts* counts);
+  // Adds the unfinished jobs below `end` to *counts. Unless `reads_all`, it assumes that a long
+  // range has no records that are addressed to other groups.
+  absl::Status Count(int64_t end, bool reads_all, JobCounts* counts);
   // Returns the record at `offset`, or nullopt if there is none.
   absl::StatusOr<std::optional<StoredJob>> Find(int64_t offset);
   // Returns the first record from `begin` on that a redrive of the job `id` has appended.
@@ -56,7 +60,8 @@ class JobScanner {
   using RangeVisitor = absl::FunctionRef<absl::StatusOr<int64_t>(const JobRange&, absl::Time now)>;
 
   absl::Status VisitRanges(int64_t begin, int64_t end, RangeVisitor visit);
-  absl::StatusOr<int64_t> CountStartOf(const JobRange& range, absl::Time now, JobCounts* counts);
+  absl::StatusOr<int64_t> CountStartOf(const JobRange& range, absl::Time now, bool reads_all,
+                                       JobCounts* counts);
   absl::StatusOr<int64_t> EndOfWaiting(const JobRange& range, absl::Time now) const;
   absl::StatusOr<std::optional<StoredJob>> FindFirst(
       int64_t begin, int64_t count, absl::FunctionRef<bool(const RecordView&)> matches);

@@ -60,10 +60,7 @@ class Redriver {
         group_(removals_.group()) {}
 
   absl::StatusOr<RedriveCounts> Run() {
-    const ConsumerOptions options = {.group = group_,
-                                     .topics = {std::string(letters_.name())},
-                                     .auto_offset_reset = AutoOffsetReset::kEarliest};
-    EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer, log_->NewConsumer(options));
+    EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer, removals_.Join(/*reads=*/true));
     EVENTLOG_ASSIGN_OR_RETURN(ends_, consumer.ListOffsets(OffsetSpec::Latest()));
     EVENTLOG_RETURN_IF_ERROR(removals_.Load());
     ConsumerRecords records;

@@ -1,6 +1,7 @@
 // The `queue` subcommands that list, describe, retry and discard dead jobs.
 #include <cstddef>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <utility>
 
 #include "cli/commands.h"
@@ -18,6 +19,10 @@
 
 namespace eventlog::inline v1::cli {
 namespace {
+
+int64_t CountDistinct(const std::vector<std::string>& ids) {
+  return std::ssize(std::set(ids.begin(), ids.end()));
+}
 
 // Opens the log, and rejects a misspelled queue or dead-letter topic, which would appear empty.
 absl::StatusOr<Log> OpenDeadJobs(const DeadJobCommand& command, bool writes) {
@@ -100,7 +105,7 @@ absl::StatusOr<int> RunQueueRetry(const DeadJobCommand& command, Output* output)
   EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenDeadJobs(command, /*writes=*/true));
   EVENTLOG_RETURN_IF_ERROR(DeadJobsOf(&log, command).Retry(command.ids));
   EVENTLOG_RETURN_IF_ERROR(log.Close());
-  return PrintReport(fmt::format("{} put back\n", command.ids.size()), output);
+  return PrintReport(fmt::format("{} put back\n", CountDistinct(command.ids)), output);
 }
 
 absl::StatusOr<int> RunQueueDiscard(const DeadJobCommand& command, Output* output) {
@@ -108,7 +113,7 @@ absl::StatusOr<int> RunQueueDiscard(const DeadJobCommand& command, Output* outpu
     return absl::InvalidArgumentError("pass either the IDs of dead jobs or --all");
   }
   EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenDeadJobs(command, /*writes=*/true));
-  int64_t count = std::ssize(command.ids);
+  int64_t count = CountDistinct(command.ids);
   if (command.all) {
     EVENTLOG_ASSIGN_OR_RETURN(count, DeadJobsOf(&log, command).Purge());
   } else {

@@ -157,12 +157,13 @@ absl::StatusOr<RetentionManager::Deletion> RetentionManager::Plan(
                        .erases = config.max_compaction_lag_ms != kUnlimited};
   for (std::size_t i = 0; i < holders.size(); ++i) {
     const std::string& group = holders[i].group;
-    if (std::max(nexts[i], below) < (holders[i].is_named ? expired : expired_by_time)) {
+    const bool is_queue = environment_.shares->Find({group, topic.id, number}) != nullptr;
+    const bool has_worker = is_queue && environment_.offsets->IsActive(group);  // a delay is normal
+    const int64_t needed = std::max(nexts[i], below);
+    if (!has_worker && needed < (holders[i].is_named ? expired : expired_by_time)) {
       deletion.delaying.push_back(holders[i]);
     }
-    if (nexts[i] < below && environment_.shares->Find({group, topic.id, number}) == nullptr) {
-      deletion.losses.push_back({group, below - nexts[i]});
-    }
+    if (nexts[i] < below && !is_queue) deletion.losses.push_back({group, below - nexts[i]});
   }
   if (below <= start) return deletion;
   for (const auto& queue : environment_.shares->QueuesOf(topic.id, number)) {

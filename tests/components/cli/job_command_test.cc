@@ -189,7 +189,7 @@ TEST_CASE("queue dead, retry and discard handle single dead jobs", "[cli]") {
   CHECK_THAT(queue.Run("retry", {queue.Id(1)}).err, Catch::Contains("has no dead job"));
   CHECK(queue.Run("discard").exit_code != 0);
   if (GENERATE(false, true)) {
-    CHECK(queue.Run("retry", {queue.Id(0)}).out == "1 put back\n");
+    CHECK(queue.Run("retry", {queue.Id(0), queue.Id(0)}).out == "1 put back\n");
     CHECK(queue.Count().waiting == 3);
   } else {
     CHECK(queue.Run("discard", {"--all"}).out == "1 discarded\n");

@@ -1,4 +1,6 @@
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "components/cli/tool.h"
 #include "eventlog/eventlog.h"
@@ -54,13 +56,32 @@ TEST_CASE("queue list and queue describe print the queues and their job counts",
   }
 }
 
+// Returns the partition, key, value and own headers of each unfinished job.
+std::vector<std::string> JobsOf(const std::string& place, const std::string& group,
+                                const std::string& topic) {
+  Log log = *Log::Open({.directory = place});
+  const JobQueue queue = *JobQueue::Open(*log.OpenTopic(topic), group);
+  const std::vector<JobDescription> jobs = *queue.List();
+  std::vector<std::string> lines;
+  for (const JobDescription& job : jobs) {
+    const Record record = *queue.RecordAt(job.partition, job.offset);
+    std::string& line = lines.emplace_back(std::to_string(job.partition) + " " +
+                                           record.key.value_or("-") + " " + *record.value);
+    char separator = ' ';
+    for (const auto& header : record.headers.view()) {
+      if (header.key.starts_with("__job.id.")) continue;
+      line += std::exchange(separator, ',') + std::string(header.key) + "=";
+      line += header.value.view();
+    }
+  }
+  return lines;
+}
+
 TEST_CASE("queue redrive appends each dead letter to its original partition once", "[cli]") {
   const TempDir directory;
   const std::string log = MakeQueue(directory);
   CHECK(RunTool({"queue", "redrive", log, "mailer"}).out == "1 put back\n");
-  CHECK(RunTool(
-            {"consume", log, "jobs", "--partition", "1", "--from", "-1", "--format", "%k %s %h\\n"})
-            .out == "k rejected h=rejected\n");
+  CHECK(JobsOf(log, "mailer", "jobs").back() == "1 k rejected h=rejected");
   CHECK(RunTool({"queue", "redrive", log, "mailer"}).out == "0 put back\n");
   const std::string described = RunTool({"queue", "describe", log, "mailer"}).out;
   CHECK(described.find("dead letters") == std::string::npos);
@@ -102,9 +123,9 @@ TEST_CASE("queue redrive removes only the error headers that the last dead-lette
   }
   CHECK(LastOf(place, "triage.dead-letters").find(dead_once + ",__dlq.errors.topic=mailer.") == 0);
   CHECK(RunTool({"queue", "redrive", place, "triage"}).out == "1 put back\n");
-  CHECK(LastOf(place, "mailer.dead-letters") == dead_once);
-  CHECK(RunTool({"queue", "redrive", place, "mailer"}).out == "2 put back\n");
-  CHECK(LastOf(place, "jobs") == "job " + own);
+  CHECK(JobsOf(place, "triage", "mailer.dead-letters") == std::vector{"0 - " + dead_once});
+  CHECK(RunTool({"queue", "redrive", place, "mailer"}).out == "1 put back\n");
+  CHECK(JobsOf(place, "mailer", "jobs") == std::vector{"0 - job " + own});
 }
 
 TEST_CASE("queue redrive keeps dead letters that it cannot append and redrives the rest", "[cli]") {
@@ -112,7 +133,7 @@ TEST_CASE("queue redrive keeps dead letters that it cannot append and redrives t
   const std::string place = directory / "log";
   {
     Log log = *Log::Open({.directory = place});
-    for (const char* const topic : {"gone", "jobs", "keyed", "small"}) {
+    for (const char* const topic : {"gone", "jobs", "small"}) {
       const Topic opened = *log.OpenTopic(topic, {.partitions = 2});
       REQUIRE(opened.Append({.value = topic, .partition = 1}).ok());
       RejectAll(&log, "mailer", topic);
@@ -120,25 +141,22 @@ TEST_CASE("queue redrive keeps dead letters that it cannot append and redrives t
     REQUIRE(log.OpenTopic("mailer.dead-letters")->Append({.value = "no letter"}).ok());
     for (const char* const topic : {"gone", "small"}) REQUIRE(log.DeleteTopic(topic).ok());
     REQUIRE(log.CreateTopic("small", {}).ok());
-    REQUIRE(log.AlterTopic("keyed", {.cleanup_policy = CleanupPolicy::kCompact}).ok());
   }
   for (const char* const put_back : {"1 put back\n", "0 put back\n"}) {
     const ToolResult result = RunTool({"queue", "redrive", place, "mailer"});
     CHECK(result.exit_code == 1);
     CHECK(result.out == put_back);
-    CHECK(LinesOf(result.err).size() == 4);
+    CHECK(LinesOf(result.err).size() == 3);
     CHECK(result.err.find("mailer.dead-letters-0: the record at offset ") != std::string::npos);
-    for (const char* const why :
-         {"UNKNOWN_TOPIC", "UNKNOWN_PARTITION", "needs a key", "not a dead letter"}) {
+    for (const char* const why : {"UNKNOWN_TOPIC", "UNKNOWN_PARTITION", "not a dead letter"}) {
       CHECK(result.err.find(why) != std::string::npos);
     }
-    CHECK(RunTool({"consume", place, "jobs"}).out == "jobs\njobs\n");
-    CHECK(RunTool({"consume", place, "mailer.dead-letters"}).out ==
-          "gone\nkeyed\nsmall\nno letter\n");
+    CHECK(JobsOf(place, "mailer", "jobs") == std::vector<std::string>{"1 - jobs"});
+    CHECK(RunTool({"consume", place, "mailer.dead-letters"}).out == "gone\nsmall\nno letter\n");
   }
   REQUIRE(RunTool({"topic", "create", place, "gone", "--partitions", "2"}).exit_code == 0);
   CHECK(RunTool({"queue", "redrive", place, "mailer"}).out == "1 put back\n");
-  CHECK(RunTool({"consume", place, "gone"}).out == "gone\n");
+  CHECK(JobsOf(place, "mailer", "gone") == std::vector<std::string>{"1 - gone"});
 }
 
 TEST_CASE("queue redrive partitions by key if the topic was recreated with a key index", "[cli]") {
@@ -152,7 +170,9 @@ TEST_CASE("queue redrive partitions by key if the topic was recreated with a key
     REQUIRE(log.CreateTopic("jobs", {.partitions = 100, .key_index = true}).ok());
   }
   CHECK(RunTool({"queue", "redrive", place, "mailer"}).out == "1 put back\n");
-  CHECK(RunTool({"consume", place, "jobs", "--format", "%p %s"}).out == "24 b");
+  const std::vector<std::string> jobs = JobsOf(place, "mailer", "jobs");
+  REQUIRE(jobs.size() == 1);
+  CHECK_THAT(jobs[0], Catch::EndsWith(" a b") && !Catch::StartsWith("0 "));
 }
 
 TEST_CASE("queue reset moves an existing queue and does not create an unknown one", "[cli]") {

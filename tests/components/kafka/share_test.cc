@@ -230,7 +230,7 @@ TEST_CASE("ShareFetch reports unknown partitions and topic ids individually", "[
 
 TEST_CASE("rejected and repeatedly released records go to the dead-letter topic", "[kafka]") {
   OneMember group;
-  Append(&group.broker.log(), 2);
+  Append(&group.broker.log(), 1);
   for (int delivery = 1; delivery <= 5; ++delivery) {
     const auto taken = group.member->Fetch(1);
     REQUIRE(taken.acquired_records.size() == 1);
@@ -238,7 +238,8 @@ TEST_CASE("rejected and repeatedly released records go to the dead-letter topic"
     CHECK(taken.acquired_records[0].delivery_count == delivery);
     CHECK(group.member->Acknowledge(0, Type::kRelease) == ErrorCode::kNone);
   }
-  CHECK(group.member->Take(10) == Offsets{1});
+  Append(&group.broker.log(), 1);
+  REQUIRE(group.member->Take(10) == Offsets{1});
   CHECK(group.member->Acknowledge(1, Type::kReject) == ErrorCode::kNone);
   Consumer letters = *group.broker.log().NewConsumer({.topics = {"g.dead-letters"}});
   std::vector<std::string> reasons;

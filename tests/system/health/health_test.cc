@@ -152,7 +152,7 @@ TEST_CASE("a streams application names the record at which it has stopped") {
   CHECK_THAT(OnlyRunner(log).report.error, Catch::Contains("what is this?"));
 }
 
-TEST_CASE("a closed runner is stuck only while records wait, and until its group is deleted") {
+TEST_CASE("a closed runner is stuck while records may wait, and until its group is deleted") {
   MemoryFileSystem disk;
   SinkWithClock running(&disk);
   Must(running.sink.CatchUp(kLong));
@@ -167,7 +167,7 @@ TEST_CASE("a closed runner is stuck only while records wait, and until its group
   Origin origin;
   Must(Must(Connector::Start(running.log, std::make_unique<OriginTask>(&origin), {.name = "s"}))
            .Close());
-  CHECK(Verdict(running.log) == "closed");
+  CHECK(Verdict(running.log) == "closed, stuck");  // its backlog is outside the log
   CHECK(OnlyRunner(running.log).report.kind == "source");
   CHECK(OnlyRunner(running.log).lag == std::nullopt);
 }

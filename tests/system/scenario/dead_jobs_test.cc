@@ -67,6 +67,19 @@ TEST_CASE("a redriven job reaches only its own queue, and is a new job in a recr
     REQUIRE(worker.Poll(absl::ZeroDuration(), &all).ok());
     CHECK(all.size() == 1);
   }
+  SECTION("another group with a long backlog") {
+    REQUIRE(jobs.RedriveAll() == 1);
+    REQUIRE(jobs.topic.AppendAll(std::vector<ProducerRecord>(2000, {.value = "job"})).ok());
+    CHECK(*JobQueue::Open(jobs.topic, "other")->Count() == JobCounts{.waiting = 2001});
+  }
+  SECTION("a concurrent redrive") {
+    const Consumer other = jobs.log.NewConsumer({.group = "w.dead-letters.redrive"}).value();
+    for (const absl::Status& status : {Redrive(&jobs.log, {.group = "w"}).status(),
+                                       DeadJobs(&jobs.log, {.group = "w"}).Retry({id})}) {
+      CHECK(ReasonOf(status) == ErrorReason::kGroupActive);
+      CHECK_THAT(status.ToString(), Catch::Contains("another redrive"));
+    }
+  }
   SECTION("a recreated topic") {
     REQUIRE(jobs.log.DeleteTopic("jobs").ok());
     const JobQueue queue = JobQueue::Open(jobs.log.OpenTopic("jobs").value(), "w").value();

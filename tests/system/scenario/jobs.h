@@ -23,6 +23,7 @@ struct Jobs {
     options.clock = &clock;
     options.observer = [this](const LogEvent& event) {
       if (event.kind == LogEvent::Kind::kUnreadDeleted) warnings.emplace_back(event.message);
+      if (event.kind == LogEvent::Kind::kRetentionHeld) delays.emplace_back(event.message);
     };
     log = OpenLog(options);
     topic = log.OpenTopic("jobs", topic_options).value();
@@ -58,6 +59,7 @@ struct Jobs {
   const TopicOptions topic_options;
   ManualClock clock;
   std::vector<std::string> warnings;
+  std::vector<std::string> delays;
   Log log;
   Topic topic;
   JobQueue queue;

@@ -56,6 +56,7 @@ TEST_CASE("delayed jobs keep their IDs, but not the finished jobs that follow th
     jobs.StartWorker();
   }
   CHECK(reminders.empty());
+  CHECK(jobs.delays.empty());
   CHECK(jobs.StateOf(last) == "delayed");
   CHECK(std::ssize(ReadTopic(&jobs.log, "jobs")) == CountReceipts(&jobs) + 1);
 }
