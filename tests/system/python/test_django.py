@@ -135,7 +135,7 @@ def test_a_process_pool_survives_crashes_and_time_limits(project: Project) -> No
     assert project.outcomes(ids) == [["survived", ABORTED], ["FAILED", ABORTED], ["found"]]
 
 
-def test_removing_keep_from_the_settings_keeps_results_forever(project: Project, tmp_path: Path) -> None:
+def test_only_an_explicit_keep_changes_the_stored_retention(project: Project, tmp_path: Path) -> None:
     def retentions() -> set[float]:
         with eventlog.open(tmp_path / "jobs") as log:
             return {
@@ -145,9 +145,12 @@ def test_removing_keep_from_the_settings_keeps_results_forever(project: Project,
             }
 
     project.enqueue("[add.enqueue(1, 2)]")
-    assert math.inf not in retentions()
-    settings = "from site_settings import *\ndel TASKS['default']['OPTIONS']['keep']"
-    (tmp_path / "forever.py").write_text(settings)
+    stored = retentions()
+    assert math.inf not in stored
+    (tmp_path / "omitted.py").write_text("from site_settings import *\ndel TASKS['default']['OPTIONS']['keep']")
+    project.manage("eventlog_worker", "--burst", "--settings=omitted")
+    assert retentions() == stored
+    (tmp_path / "forever.py").write_text("from site_settings import *\nTASKS['default']['OPTIONS']['keep'] = 1e999")
     project.manage("eventlog_worker", "--burst", "--settings=forever")
     assert retentions() == {math.inf}
 

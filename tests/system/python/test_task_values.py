@@ -172,6 +172,15 @@ def test_a_refusal_names_the_parameter_and_stores_nothing(log: Log) -> None:
     assert not any(jobs.counts())
 
 
+def test_an_annotation_that_cannot_be_restored_names_a_remedy(log: Log) -> None:
+    @log.queue("jobs").task
+    def tally(counts: defaultdict[str, int]) -> None:
+        pass
+
+    with pytest.raises(TypeError, match="convert counts to"):
+        tally.put(defaultdict(int))
+
+
 def test_only_the_annotations_that_are_needed_are_evaluated(log: Log) -> None:
     jobs = log.queue("jobs", timeout=0)
 

@@ -11,7 +11,10 @@ from eventlog._serialization.unset_fields import find_unset, restore_unset
 
 def to_json(value: object, name: str, hint: Any) -> tuple[Any, dict[str, list[str]]]:
     """Also returns the unset fields of its models. Raises `TypeError` unless the annotation restores it exactly."""
-    decode, text = json_codec.decoder(hint), json_codec.encode(value)
+    try:
+        decode, text = json_codec.decoder(hint), json_codec.encode(value)
+    except TypeError as error:
+        raise TypeError(f"{error}; convert {name} to a dataclass, a plain dict or a tuple") from error
     try:
         difference = argument_difference(value, decode(text), name)
     except Exception as error:

@@ -150,6 +150,16 @@ class BackendTest(TestCase):
             self.assertEqual((note.get_result(result.id).worker_ids, calls), (["web-1"], ["hook", "task"]))
         self.assertRegex(output.getvalue(), r"starts with threads=1\n(.*\n)*queue django.default: .*shop.tasks.note")
 
+    def test_the_worker_does_not_repeat_what_the_console_of_django_prints(self) -> None:
+        logging.disable(logging.NOTSET)
+        output = StringIO()
+        console = next(each for each in logging.getLogger("django").handlers if isinstance(each, logging.StreamHandler))
+        self.addCleanup(console.setStream, console.setStream(output))
+        with override_settings(DEBUG=True):
+            note.enqueue("task")
+            call_command("eventlog_worker", "--burst", stdout=output)
+        self.assertEqual(output.getvalue().count("state=SUCCESSFUL"), 1)
+
     def test_a_cancelled_job_has_failed(self) -> None:
         result = note.enqueue(1)
         self.assertTrue(backend.queue().job(result.id).cancel())

@@ -64,7 +64,7 @@ class Command(BaseCommand):
     def _printing_log(self, verbosity: int) -> Iterator[None]:
         """Prints the messages below WARNING of the loggers that the settings have not configured."""
         printer = logging.StreamHandler(self.stdout)
-        printer.addFilter(lambda record: record.levelno < logging.WARNING)
+        printer.addFilter(lambda record: record.levelno < logging.WARNING and not _is_printed_by_django(record))
         with ExitStack() as undo:
             for logger in map(logging.getLogger, ("eventlog", TASKS_LOGGER) if verbosity > 0 else ()):
                 if logger.handlers or logger.level != logging.NOTSET or logging.root.handlers:
@@ -77,6 +77,12 @@ class Command(BaseCommand):
                 logger.setLevel(logging.INFO if verbosity == 1 else logging.DEBUG)
                 undo.callback(logger.setLevel, logging.NOTSET)
             yield
+
+
+def _is_printed_by_django(record: logging.LogRecord) -> bool:
+    """With DEBUG, Django's default console handler receives the messages of `django.tasks`."""
+    handlers = logging.getLogger("django").handlers if record.name.startswith("django.") else []
+    return any(record.levelno >= handler.level and handler.filter(record) for handler in handlers)
 
 
 def _worker_id(text: str) -> str:
