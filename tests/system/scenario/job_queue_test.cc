@@ -309,7 +309,7 @@ TEST_CASE("a job with the immediate header is due regardless of its timestamp", 
 
 TEST_CASE("Count agrees with List for a long backlog with delayed and failed jobs", "[scenario]") {
   Jobs jobs(AnyWorld(), {.durability = Durability::kProcess, .segment_bytes = 64 << 10});
-  std::mt19937 random(GENERATE(1, 2));
+  std::mt19937 random(GENERATE(1u, 2u));
   int64_t delayed = 0;
   for (int i = 0; i < 20'000; ++i) {
     const bool is_delayed = random() % 3000 == 0;

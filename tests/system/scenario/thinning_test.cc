@@ -37,7 +37,7 @@ int64_t CountReceipts(Jobs* jobs) {
 
 TEST_CASE("delayed jobs keep their IDs, but not the finished jobs that follow them", "[scenario]") {
   Jobs jobs(AnyWorld(), WeekOfJobs());
-  std::mt19937 random(GENERATE(1, 2));
+  std::mt19937 random(GENERATE(1u, 2u));
   jobs.StartWorker();
   const std::string last = jobs.Put("last", 1000 * kOneDay);
   std::map<std::string, std::string> reminders;  // IDs by value
