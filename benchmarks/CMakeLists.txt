@@ -22,6 +22,7 @@ set(stripped ${CMAKE_CURRENT_BINARY_DIR}/static_example.stripped)
 add_custom_command(TARGET static_example POST_BUILD
   COMMAND ${CMAKE_STRIP} -o ${stripped} $<TARGET_FILE:static_example>)
 set_target_properties(static_example PROPERTIES
+  COMPILE_WARNING_AS_ERROR OFF  # Debian's Abseil includes <ciso646>
   RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 
 add_executable(bench
@@ -36,6 +37,8 @@ add_executable(bench
   workloads/scale.cc workloads/shared.cc workloads/streams.cc workloads/topics.cc
   workloads/wake_up.cc workloads/workload.cc workloads/event_store.cc peers/sqlite_event_store.cc)
 add_dependencies(bench eventlog_tool static_example)
+set_source_files_properties(workloads/kafka.cc PROPERTIES  # false reports about std::optional
+  COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 target_include_directories(bench PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}
   ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/src/components)  # to encode Kafka requests
