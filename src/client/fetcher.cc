@@ -197,7 +197,8 @@ absl::Status PartitionFetcher::DeliverRecords(const StoredBatch& batch, int64_t 
       AppendCopies(wanted, batch.views, &left, records);
     }
     if (records->size() > chunk_begin) wanted.range.begin = records->back().offset() + 1;
-    if (MayHaveAddressed({records->data() + chunk_begin, records->size() - chunk_begin})) {
+    if (batch.views.empty() &&  // the BatchCache has no views of addressed records
+        MayHaveAddressed({records->data() + chunk_begin, records->size() - chunk_begin})) {
       KeepOwn(share_group_, chunk_begin, records);
     }
     if (limits.filter != nullptr) Filter(*limits.filter, chunk_begin, records);

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "format/record.h"
 #include "format/record_views.h"
+#include "format/records_access.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -43,8 +44,8 @@ int64_t ViewsBytesOf(const std::vector<StoredBatch>& run) {
   return static_cast<int64_t>(bytes);
 }
 
-// Returns views of all records of the batch, or none if the records do not match the header or
-// their offsets do not increase.
+// Returns views of all records of the batch, or none if the records do not match the header, their
+// offsets do not increase, or one may be addressed. Readers therefore copy views unchecked.
 std::vector<RecordView> ViewsOf(const StoredBatch& batch) {
   const std::size_t count = RecordCount(batch);
   std::vector<RecordView> views(count);
@@ -58,6 +59,7 @@ std::vector<RecordView> ViewsOf(const StoredBatch& batch) {
     return a.offset() >= b.offset();
   };
   if (std::adjacent_find(views.begin(), views.end(), falls) != views.end()) return {};
+  if (std::any_of(views.begin(), views.end(), RecordsAccess::MayBeAddressed)) return {};
   return views;
 }
 

@@ -59,7 +59,8 @@ TEST_CASE("a redriven job reaches only its own queue, and is a new job in a recr
     CHECK(jobs.queue.Describe(id)->offset == 1);
     CHECK(jobs.queue.RecordAt(0, 1)->value == "job");
     CHECK_FALSE(jobs.queue.RecordAt(0, 1)->key.has_value());
-    CHECK(ReadTopic(&jobs.log, "jobs").size() == 1);
+    if (jobs.place.survives_close()) jobs.Open();  // repeated reads then use the cache
+    for (int i = 0; i < 6; ++i) CHECK(ReadTopic(&jobs.log, "jobs").size() == 1);
     ShareConsumer worker =
         jobs.log.NewShareConsumer({.group = "other", .topics = {"jobs"}, .max_poll_records = 9})
             .value();
