@@ -119,8 +119,8 @@ class JobQueue {
   [[nodiscard]] absl::StatusOr<std::vector<JobDescription>> List(
       const JobFilter& filter = {}) const;
   // Counts the unfinished jobs. Of a long backlog, it reads only the segments with delayed jobs,
-  // unless the partition has transactions or was compacted. The count then includes the jobs that
-  // were redriven for other groups, until a worker passes them.
+  // unless the partition has transactions or was compacted, or another queue of the topic has had
+  // dead jobs.
   [[nodiscard]] absl::StatusOr<JobCounts> Count() const;
 
   // Cancels a delayed or waiting job, as durably as ShareConsumer::Accept. Returns false if the job
