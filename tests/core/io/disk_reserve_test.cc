@@ -35,20 +35,20 @@ struct ReserveFixture {
 
 TEST_CASE_METHOD(ReserveFixture, "the disk reserve follows the journal, the state and the records",
                  "[io]") {
-  CHECK(FileBytes() == 512 << 10);
+  CHECK(FileBytes() == 544 << 10);
   reserve.SetJournalBytes(1024 << 10);
   reserve.SetPartitionCount(17);
-  CHECK(FileBytes() == (1024 + 2 * 128 + 128) << 10);
+  CHECK(FileBytes() == (1024 + 2 * 128 + 160) << 10);
   reserve.Resize(/*checkpoint_bytes=*/64 << 10, /*stored_bytes=*/5 << 20);
-  CHECK(FileBytes() == (1024 + 2 * 192 + 256 + 128) << 10);
+  CHECK(FileBytes() == (1024 + 2 * 192 + 256 + 96) << 10);
   REQUIRE(Create("/segments/0", 3 << 20).ok());
   REQUIRE(reserve.Refill().ok());
-  CHECK(FileBytes() == (1024 + 2 * 192 + 512 + 384) << 10);
+  CHECK(FileBytes() == (1024 + 2 * 192 + 512 + 352) << 10);
   reserve.SetJournalBytes(256 << 10);
   reserve.SetPartitionCount(1);
-  CHECK(FileBytes() == (1024 + 2 * 192 + 512 + 384) << 10);
+  CHECK(FileBytes() == (1024 + 2 * 192 + 512 + 352) << 10);
   reserve.Resize(0, 0);
-  CHECK(FileBytes() == 512 << 10);
+  CHECK(FileBytes() == 544 << 10);
 }
 
 TEST_CASE_METHOD(ReserveFixture, "only essential files take space from the disk reserve", "[io]") {
@@ -57,16 +57,16 @@ TEST_CASE_METHOD(ReserveFixture, "only essential files take space from the disk 
   {
     const DiskReserve::Use use(&reserve);
     CHECK(internal::IsDiskFull(Create("/segments/0.tmp", 100 << 10)));
-    CHECK(FileBytes() == 512 << 10);
+    CHECK(FileBytes() == 544 << 10);
     CHECK(Create("/segments/1", 100 << 10).ok());
   }
-  CHECK(FileBytes() == 412 << 10);
+  CHECK(FileBytes() == 444 << 10);
   CHECK(reserve.CanSpare(100 << 10));
   CHECK_FALSE(reserve.CanSpare(200 << 10));
   CHECK(internal::IsDiskFull(reserve.Refill()));
   disk.SetCapacity(SimulatedDisk::kNoCapacity);
   CHECK(reserve.Refill().ok());
-  CHECK(FileBytes() == 512 << 10);
+  CHECK(FileBytes() == 544 << 10);
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ namespace {
 
 constexpr int64_t kMiB = 1 << 20;
 // The list of files, and the smallest size of the reserve beyond that of the journal.
-constexpr int64_t kOverheadBytes = 4096 + (256 << 10);
+constexpr int64_t kOverheadBytes = 4096 + (288 << 10);
 
 // A disk that can report its free space.
 class Volume final : public ForwardingFiles {
