@@ -175,10 +175,13 @@ absl::Status SinkTransfer::Trouble() const {
 absl::Status SinkTransfer::PollAndPut(absl::Duration timeout, MoveResult* moved) {
   EVENTLOG_ASSIGN_OR_RETURN(const absl::Duration next_retry, paused_.ResumeDue(&reader_));
   const absl::Status polled = reader_.Poll(std::min(timeout, next_retry), &polled_);
-  if (ReasonOf(polled) != ErrorReason::kWokenUp) EVENTLOG_RETURN_IF_ERROR(polled);
   // During the poll, this replica may have lost leadership, or this connector its name. Another
-  // connector then writes to the target.
-  EVENTLOG_RETURN_IF_ERROR(member_->CheckMembership());
+  // connector then writes to the target, and retention follows that one's position.
+  if (polled.ok() || ReasonOf(polled) == ErrorReason::kWokenUp ||
+      ReasonOf(polled) == ErrorReason::kBelowLogStart) {
+    EVENTLOG_RETURN_IF_ERROR(member_->CheckMembership());
+  }
+  if (ReasonOf(polled) != ErrorReason::kWokenUp) EVENTLOG_RETURN_IF_ERROR(polled);
   if (!polled_.empty()) EVENTLOG_RETURN_IF_ERROR(log_.CheckUsable());
   if (polled_.empty()) {
     EVENTLOG_RETURN_IF_ERROR(task_->Idle());
