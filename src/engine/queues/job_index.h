@@ -2,7 +2,7 @@
 // It is a topic with one partition. The write that moves a job also appends its entry, so the
 // entries for one partition are in the order of the moved records.
 //
-//      key:    the job's ID, addressed to nobody (see addressed_key.h), so that no consumer of a
+//      key:    the job's ID, addressed to no group (addressed_key.h), so that no consumer of a
 //              pattern receives it
 //      value:  the name of the new topic, a space, and a JobId in that topic with the leader epoch
 //              0. Its offset is a lower bound, because the exact one is unknown before the write
