@@ -1,5 +1,7 @@
 #include "base/mutex.h"
 
+#include <atomic>
+#include <cerrno>
 #include <thread>
 #include <vector>
 
@@ -30,6 +32,23 @@ TEST_CASE("Mutex provides mutual exclusion", "[base]") {
   other.join();
   MutexLock lock(&counter.mutex);
   CHECK(counter.value == 20000);
+}
+
+TEST_CASE("a contended Mutex does not change errno", "[base]") {
+  Mutex mutex;
+  std::atomic<int> changes = 0;
+  const auto contend = [&] {
+    for (int i = 0; i < 20000; ++i) {
+      errno = 0;
+      MutexLock lock(&mutex);
+      if (errno != 0) ++changes;
+      std::this_thread::yield();
+    }
+  };
+  std::thread other(contend);
+  contend();
+  other.join();
+  CHECK(changes == 0);
 }
 
 TEST_CASE("TryLock fails while the mutex is held", "[base]") {
