@@ -14,15 +14,22 @@ namespace {
 
 constexpr int64_t kIndexScanBytes = 1 << 20;  // size of each read
 
-absl::StatusOr<std::vector<IndexEntry>> LoadEntries(FileSystem* file_system,
-                                                    const std::string& path,
-                                                    const HeaderFormat& format, uint64_t seed,
-                                                    int64_t base_offset, int64_t segment_bytes) {
+absl::StatusOr<IndexFile> ReadIndexFile(FileSystem* file_system, const std::string& path,
+                                        const HeaderFormat& format, uint64_t seed,
+                                        int64_t segment_bytes) {
   // Limit the size of the file to read. A valid index is never larger than its segment, because an
   // index entry is smaller than a batch.
   const int64_t max_bytes = static_cast<int64_t>(kIndexHeaderBytes) + segment_bytes;
   EVENTLOG_ASSIGN_OR_RETURN(const std::string bytes, ReadWholeFile(file_system, path, max_bytes));
-  EVENTLOG_ASSIGN_OR_RETURN(IndexFile index, DecodeIndexFile(bytes, format, seed));
+  return DecodeIndexFile(bytes, format, seed);
+}
+
+absl::StatusOr<std::vector<IndexEntry>> LoadEntries(FileSystem* file_system,
+                                                    const std::string& path,
+                                                    const HeaderFormat& format, uint64_t seed,
+                                                    int64_t base_offset, int64_t segment_bytes) {
+  EVENTLOG_ASSIGN_OR_RETURN(IndexFile index,
+                            ReadIndexFile(file_system, path, format, seed, segment_bytes));
   if (index.base_offset != base_offset || index.segment_bytes != segment_bytes) {
     return MakeError(
         ErrorReason::kCorruptData,
@@ -110,6 +117,34 @@ absl::StatusOr<SegmentIndex> SegmentIndex::Load(FileSystem* file_system,
   index.indexed_to_ = index.offsets_.empty() ? kSegmentHeaderBytes : index.offsets_.back().value;
   index.newest_offset_ = index.times_.back().value;
   index.max_timestamp_ms_ = index.times_.back().key;
+  return index;
+}
+
+std::string SegmentIndex::EncodeOffsets(uint64_t identity_seed) const {
+  return EncodeIndexFile({segment_.base_offset, end_position_, offsets_}, kOffsetIndexFormat,
+                         identity_seed);
+}
+
+SegmentIndex SegmentIndex::Resume(FileSystem* file_system, const std::string& partition_directory,
+                                  const SegmentName& segment, File* data, uint64_t identity_seed,
+                                  int64_t limit) {
+  SegmentIndex index(segment);
+  auto saved = ReadIndexFile(file_system, OffsetIndexPath(partition_directory, segment),
+                             kOffsetIndexFormat, identity_seed, limit);
+  if (!saved.ok()) return index;
+  std::erase_if(saved->entries, [limit](const IndexEntry& entry) { return entry.value >= limit; });
+  if (saved->entries.empty()) return index;
+  const auto [offset, position] = saved->entries.back();
+  std::vector<StoredBatch> batches;
+  if (position < kSegmentHeaderBytes ||
+      !ReadBatches(data, "", identity_seed, {position, limit, 1, false}, &batches).ok() ||
+      batches.front().header.base_offset != offset) {
+    return index;
+  }
+  index.is_resumed_ = true;
+  index.offsets_ = std::move(saved->entries);
+  index.end_position_ = index.indexed_to_ = position;
+  index.next_offset_ = offset;
   return index;
 }
 

@@ -2,6 +2,11 @@
 // active, and written to two files after the segment is rolled. It is rebuilt from the data if the
 // files are missing, outdated or corrupt. A lookup returns only a lower bound; the caller verifies
 // it and scans forward.
+//
+// The offset index of an active segment is also saved from time to time, so that the next process
+// need not read the whole segment for its first seek. That file is only a hint: the segment may
+// have been truncated and written again since. A wrong time index would give wrong results, so none
+// is saved.
 #pragma once
 
 #include <cstdint>
@@ -40,6 +45,16 @@ class SegmentIndex {
   int64_t max_timestamp_ms() const { return max_timestamp_ms_; }
   // The index covers the data file up to this position.
   int64_t end_position() const { return end_position_; }
+  // Whether the index comes from Resume. If so, only FindOffset and EncodeOffsets may be used.
+  bool is_resumed() const { return is_resumed_; }
+
+  // Returns the contents of an offset index file for the batches up to end_position().
+  std::string EncodeOffsets(uint64_t identity_seed) const;
+  // Reads such a file, for a data file whose batches now end at `limit`. Scan adds the rest.
+  // Returns an empty index if the file is missing, corrupt, or does not match the data.
+  static SegmentIndex Resume(FileSystem* file_system, const std::string& partition_directory,
+                             const SegmentName& segment, File* data, uint64_t identity_seed,
+                             int64_t limit);
 
   // Writes both index files for a data file of `segment_bytes`. Replaces older ones.
   absl::Status Save(FileSystem* file_system, const std::string& partition_directory,
@@ -60,6 +75,7 @@ class SegmentIndex {
   int64_t indexed_to_ = -1;    // position of the last indexed batch, or of the first batch
   int64_t newest_offset_ = 0;  // the newest batch's base offset
   int64_t max_timestamp_ms_ = INT64_MIN;
+  bool is_resumed_ = false;
   std::vector<IndexEntry> offsets_;
   // An entry (T, O) means that all records up to and including the batch at offset O have
   // timestamps of at most T.

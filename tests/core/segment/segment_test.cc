@@ -332,6 +332,44 @@ TEST_CASE("a lazily loaded segment index covers batches appended before and afte
   }
 }
 
+TEST_CASE("the first seek in a reopened active segment uses its saved offset index", "[segment]") {
+  SegmentFixture fixture;
+  const auto batches = MakeCountedBatches(1000, 10, 1000);
+  auto segment = fixture.Create({batches.begin(), batches.begin() + 500});
+  segment->SaveOffsetIndex();
+  // The next process only appends.
+  segment = Segment::Adopt(&fixture.files, fixture.place, segment->end_position(), 5000, false);
+  for (std::size_t i = 500; i < 1000; ++i) {
+    fixture.Append(segment.get(), batches[i]);
+    if (i < 990) segment->SaveOffsetIndex();
+  }
+  segment = Segment::Adopt(&fixture.files, fixture.place, segment->end_position(), 10000, false);
+  REQUIRE(segment->end_position() > 10'000'000);
+  fixture.disk.ResetCounts();
+  const int64_t offset = GENERATE(15, 4321, 9999);
+  CHECK(FirstOffsetRead(segment.get(), offset) == offset / 10 * 10);
+  CHECK(fixture.disk.Count("ReadAt") <= 7);  // a scan reads 1 MiB at a time
+  CHECK(segment->FindTimestamp(offset, 0).value() == offset);
+  CHECK(segment->MaxTimestamp().value() == 9999);
+}
+
+TEST_CASE("the saved offset index of an active segment that was rewritten changes no result",
+          "[segment][promise:untrusted-index]") {
+  SegmentFixture fixture;
+  fixture.Create(MakeCountedBatches(600, 10, 100))->SaveOffsetIndex();
+  REQUIRE(fixture.Exists(OffsetIndexPath("/p", 0)));
+  if (GENERATE(false, true)) fixture.Flip(OffsetIndexPath("/p", 0), 60);
+  const int count = GENERATE(300, 900);
+  const int32_t records = GENERATE(9, 10);
+  const auto segment = fixture.Adopt(MakeCountedBatches(count, records, 100), false);
+  for (int64_t offset = 1; offset < count * records; offset += 97) {
+    REQUIRE(FirstOffsetRead(segment.get(), offset) == offset / records * records);
+  }
+  segment->Seal();
+  CHECK(segment->MaxTimestamp().value() == count * records - 1);
+  CHECK(segment->FindTimestamp(123, 0).value() == 123);
+}
+
 TEST_CASE("Segment::Seal succeeds even if its index cannot be written", "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Create(MakeCountedBatches(300, 10, 100));

@@ -89,8 +89,6 @@ def test_a_call_reads_neither_all_dead_jobs_nor_the_backlog(directory: Path) -> 
         dead = [job.id for job in mails.jobs("dead", limit=10_000)]
     with eventlog.open(directory) as log:
         mails = log.queue("mails", timeout=0)
-        for topic in ("mails", "mails.workers.dead-letters"):
-            next(iter(log.read(topic, start=1)))  # the first seek after opening indexes the active segment
         for call in [
             mails.counts,
             mails.count_dead,
