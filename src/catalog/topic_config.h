@@ -90,8 +90,7 @@ ConfigPairs ConfigRanges();
 // Checks Kafka's rule for topic names: 1 to 249 characters from a-z, A-Z, 0-9, '.', '_' and '-',
 // and not "." or "..". Fails with InvalidArgument (kInvalidTopicName).
 absl::Status CheckTopicName(std::string_view name);
-// Fails with PermissionDenied (kReservedTopic) if the name begins with "__", which is reserved for
-// internal topics.
+// Fails with PermissionDenied (kReservedTopic) if the name is that of an internal topic.
 absl::Status CheckNotReserved(std::string_view name);
 // Runs CheckTopicName and CheckNotReserved, for a topic that an application creates, alters or
 // deletes.

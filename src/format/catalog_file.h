@@ -61,8 +61,13 @@ inline constexpr HeaderFormat kCatalogFormat = {"catalog", Magic("ELCT"), 3, 56}
 inline constexpr std::size_t kCatalogHeaderBytes = kCatalogFormat.header_bytes;
 inline constexpr std::size_t kCatalogProofBytes = 16;
 
-// Returns whether the name is reserved for internal topics, which users cannot create.
-inline bool IsReservedTopic(std::string_view name) { return name.starts_with("__"); }
+// Returns whether the name is that of an internal topic, which users cannot create. Users may have
+// created any other name, so a new internal topic needs one that CheckTopicName rejects.
+inline bool IsReservedTopic(std::string_view name) {
+  return name.starts_with("__") &&
+         (name == "__consumer_offsets" || name == "__share_group_state" ||
+          name == "__transaction_state" || name == "__user_scram_credentials" || name == "__acls");
+}
 
 struct CatalogTopic {
   int32_t id = 0;  // below next_topic_id; never used twice (R13)

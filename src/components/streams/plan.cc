@@ -265,7 +265,7 @@ std::string StagingTopicOf(const std::string& application_id) {
   constexpr std::size_t kMaxShortenedId = 200;
   std::string id = application_id;
   std::replace_if(id.begin(), id.end(), IsInvalidInTopicName, '_');
-  if (id.starts_with("__")) id.front() = '-';  // such topic names are reserved
+  if (id.starts_with("__")) id.front() = '-';  // stored topics have these names
   if (id != application_id || id.size() + kSuffix.size() > kMaxTopicName) {
     id = fmt::format("{}-{:016x}", id.substr(0, kMaxShortenedId), internal::Hash64(application_id));
   }

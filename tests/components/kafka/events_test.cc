@@ -191,7 +191,7 @@ TEST_CASE("KafkaServer::Start rejects invalid and reserved names in http_topics"
   Log log = *Log::Open({.memory = true});
   CHECK(ReasonOf(KafkaServer::Start(log, {.http_topics = {{"*", ""}}}).status()) ==
         ErrorReason::kInvalidTopicName);
-  CHECK(ReasonOf(KafkaServer::Start(log, {.http_topics = {{"__own", ""}}}).status()) ==
+  CHECK(ReasonOf(KafkaServer::Start(log, {.http_topics = {{"__acls", ""}}}).status()) ==
         ErrorReason::kReservedTopic);
 }
 

@@ -31,7 +31,7 @@ TEST_CASE("a StateTopic keeps the newest value of each key across restarts", "[k
   {
     Log log = *Log::Open(options);
     const auto engine = internal::HandleAccess::State(log);
-    StateTopic state(engine.get(), "__kept");
+    StateTopic state(engine.get(), "__acls");
     CHECK(Load(&state).empty());
     REQUIRE(state.Put("a", "1").ok());
     REQUIRE(state.Put("b", "2").ok());
@@ -43,7 +43,7 @@ TEST_CASE("a StateTopic keeps the newest value of each key across restarts", "[k
   }
   Log log = *Log::Open(options);
   const auto engine = internal::HandleAccess::State(log);
-  StateTopic state(engine.get(), "__kept");
+  StateTopic state(engine.get(), "__acls");
   CHECK(state.HasChanged());
   CHECK(Load(&state) == Values{{"a", "3"}, {"c", "4"}});
   CHECK_FALSE(state.HasChanged());
@@ -51,7 +51,7 @@ TEST_CASE("a StateTopic keeps the newest value of each key across restarts", "[k
   REQUIRE(committed.size() == 1);
   CHECK(committed[0].offset == 7);
   // Simulate a replica, where another process writes the topic.
-  REQUIRE(StateTopic(engine.get(), "__kept").Put("a", "5").ok());
+  REQUIRE(StateTopic(engine.get(), "__acls").Put("a", "5").ok());
   CHECK(state.HasChanged());
   REQUIRE(state.Put("a", "6").ok());
   CHECK_FALSE(state.HasChanged());

@@ -16,7 +16,7 @@ void ExpectOfNames(ObservedErrors* errors) {
     Place place(world);
     Log log = OpenLog(place.options());
     const std::string bad = "a b";
-    const std::string reserved = "__mine";
+    const std::string reserved = "__acls";
     const std::string none = "none";
     using Reason = ErrorReason;
     errors->Expect("Log::OpenTopic", Reason::kInvalidTopicName, log.OpenTopic(bad).status());

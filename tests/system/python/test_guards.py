@@ -125,7 +125,7 @@ def test_errors_carry_the_expected_reason(log: Log) -> None:
     with raises("UNKNOWN_GROUP"):
         log.lag("nobody")
     with raises("RESERVED_TOPIC"):
-        log.topic("__mine")
+        log.topic("__acls")
     with raises("BEYOND_HIGH_WATERMARK"):
         log.read("t", start=1)
     with raises("NO_GROUP"):

@@ -233,7 +233,9 @@ TEST_CASE("internal topics can be consumed but not modified", "[scenario]") {
   REQUIRE(log.CreateTopic("orders").ok());
   REQUIRE(log.AlterOffsets("g", {{"orders", 0, 0}}).ok());
   CHECK(absl::IsPermissionDenied(log.OpenTopic(own).status()));
-  CHECK(ReasonOf(log.CreateTopic("__mine").status()) == ErrorReason::kReservedTopic);
+  CHECK(ReasonOf(log.CreateTopic("__acls").status()) == ErrorReason::kReservedTopic);
+  CHECK(log.CreateTopic("__debezium-heartbeat.shop").ok());
+  CHECK(log.DeleteTopic("__debezium-heartbeat.shop").ok());
   CHECK(ReasonOf(log.AlterTopic(own, {.partitions = 2})) == ErrorReason::kReservedTopic);
   CHECK(ReasonOf(log.DeleteTopic(own)) == ErrorReason::kReservedTopic);
   CHECK(log.DescribeTopic(own)->partitions.size() == 1);

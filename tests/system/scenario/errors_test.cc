@@ -174,8 +174,8 @@ TEST_CASE("every call that takes a topic name validates it", "[scenario]") {
     }
   }
   for (const absl::Status& status :
-       {log.OpenTopic("__mine").status(), log.CreateTopic("__mine").status(),
-        log.AlterTopic("__mine", {}), log.DeleteTopic("__consumer_offsets")}) {
+       {log.OpenTopic("__acls").status(), log.CreateTopic("__acls").status(),
+        log.AlterTopic("__acls", {}), log.DeleteTopic("__consumer_offsets")}) {
     CHECK(absl::IsPermissionDenied(status));
     CHECK(ReasonOf(status) == ErrorReason::kReservedTopic);
   }

@@ -521,8 +521,8 @@ void Campaign::Verify(Log* log) {
     for (int32_t partition = 0; partition < topic->partitions(); ++partition) {
       const TopicPartition place = {incarnation->topic, partition};
       const Watermarks marks = *topic->GetWatermarks(partition);
-      auto consumer =
-          log->NewConsumer({.assignment = {place}, .auto_offset_reset = AutoOffsetReset::kEarliest});
+      auto consumer = log->NewConsumer(
+          {.assignment = {place}, .auto_offset_reset = AutoOffsetReset::kEarliest});
       ReadCheck check(&witness);
       check.MoveTo(place, marks.log_start_offset);
       ConsumerRecords records;

@@ -22,7 +22,7 @@ inline constexpr std::string_view kUsersTopic = "__user_scram_credentials";
 // Thread-safe. All functions block on disk I/O.
 class StateTopic {
  public:
-  // `topic` must start with "__". The first Put creates it.
+  // `topic` must satisfy IsReservedTopic. The first Put creates it.
   StateTopic(internal::Engine* engine, std::string_view topic) : engine_(engine), topic_(topic) {}
 
   // Calls `apply` with each key and its newest value. Fails with DataLoss (kCorruptData), or with
