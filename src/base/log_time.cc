@@ -35,8 +35,7 @@ int64_t LogTime::TrustedPart(int64_t closed_ms, const LogMoment& last,
                              const ClockHistory& history) const {
   if (trusts_clock_) return closed_ms;
   const int64_t measured_ms = history.origin_ms + opened_.monotonic_ms - last.log_ms;
-  if (boot_ != 0 && boot_ == history.boot && measured_ms > 0)
-    return std::min(closed_ms, measured_ms);
+  if (is_same_boot_ && measured_ms > 0) return std::min(closed_ms, measured_ms);
   return closed_ms <= kConfirmationMs ? closed_ms : 0;
 }
 
@@ -46,6 +45,7 @@ void LogTime::ContinueFrom(const LogMoment& last, const ClockHistory& history) {
   if (trusts_clock_) std::erase_if(gaps_, [](const ClockGap& gap) { return gap.end_wall_ms != 0; });
   if (continued_ || last.wall_ms == 0) return;
   continued_ = true;
+  is_same_boot_ = boot_ != 0 && boot_ == history.boot;
   const bool was_set = last.wall_ms >= kWallClockIsSetMs;
   const int64_t closed_ms = was_set ? std::max<int64_t>(opened_.wall_ms - last.wall_ms, 0) : 0;
   start_ms_ = last.log_ms + closed_ms;
@@ -61,9 +61,13 @@ void LogTime::ContinueFrom(const LogMoment& last, const ClockHistory& history) {
 std::vector<ClockGap> LogTime::SettleGaps() const {
   const LogMoment now = Now();
   MutexLock lock(&mutex_);
-  for (ClockGap& gap : gaps_) {
+  int64_t unmeasured_ms = 0;  // since the gap's end
+  for (auto each = gaps_.rbegin(); each != gaps_.rend(); ++each) {
+    ClockGap& gap = *each;
     const int64_t passed_ms = now.log_ms - gap.end_ms;
-    if (gap.end_wall_ms == 0 || passed_ms < kConfirmationMs) continue;
+    const bool is_due = gap.end_wall_ms != 0 && passed_ms - unmeasured_ms >= kConfirmationMs;
+    if (is_same_boot_) unmeasured_ms += gap.length_ms;
+    if (!is_due) continue;
     const int64_t set_back_ms = gap.end_wall_ms + passed_ms - now.wall_ms;
     gap = {gap.end_ms, std::min(gap.length_ms, set_back_ms)};
   }

@@ -258,6 +258,20 @@ TEST_CASE("one opening with a clock that is ahead deletes nothing",
   CHECK(world.start() == 3);
 }
 
+TEST_CASE("within one boot, a second step of the clock does not confirm the first",
+          "[scenario][promise:retention]") {
+  RetentionLog world(GENERATE(World::kMemoryFileSystem, World::kDirectory),
+                     {.retention = 7 * kOneDay});
+  world.Append(3);
+  for (const int days : {30, 2, 400}) {
+    world.ReopenAfterStep(days * kOneDay);
+    world.Pass(absl::Minutes(10));
+    CHECK(world.start() == 0);
+  }
+  world.Pass(kOneDay);
+  CHECK(world.start() == 3);
+}
+
 TEST_CASE("a long downtime counts once the clock agrees a day later, but not for newer records",
           "[scenario]") {
   RetentionLog world(GENERATE(World::kMemoryFileSystem, World::kDirectory),
