@@ -11,6 +11,7 @@
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "fmt/ranges.h"
+#include "format/catalog_file.h"
 #include "format/change.h"
 
 namespace eventlog::inline v1::internal {
@@ -124,7 +125,22 @@ std::string RetentionManager::DescribeHolders() const {
   for (auto& [count, phrase] : by_count) {
     if (phrases.size() < kMostNamed) phrases.push_back(std::move(phrase));
   }
+  if (phrases.empty()) return DescribeLargestTopic();
   return fmt::format("{}", fmt::join(phrases, ", "));
+}
+
+std::string RetentionManager::DescribeLargestTopic() const {
+  std::pair<int64_t, std::string> largest;
+  for (const auto& [name, topic] : environment_.topics->all()) {
+    int64_t bytes = 0;
+    for (const auto& partition : topic->partitions()) bytes += partition->bytes();
+    if (bytes > largest.first && !IsReservedTopic(name)) largest = {bytes, name};
+  }
+  if (largest.first == 0) return "";
+  return fmt::format(
+      "no group holds records back, and the largest topic, {}, keeps {} bytes: to delete its "
+      "records sooner, lower its retention and segment size, or its Python queue's `keep`",
+      largest.second, largest.first);
 }
 
 // Every holder delays retention by time, and the groups in retain.for.groups also retention by
@@ -200,10 +216,10 @@ void RetentionManager::ReportDelays(absl::Span<const Deletion> deletions) {
            .topic = topic,
            .message =
                fmt::format("retention keeps expired records of topic {}, because group {} "
-                           "has not finished them; if it is unused, {}",
+                           "has not finished them; if the group is unused, {}",
                            topic, group,
-                           is_named ? "remove it from the topic's retain.for.groups, and delete it"
-                                    : "delete the group")});
+                           is_named ? "delete it and remove it from the topic's retain.for.groups"
+                                    : "delete it")});
     }
   }
 }

@@ -65,14 +65,15 @@ class RetentionManager {
   void RunNow() { environment_.scheduler->RunNow(task_); }
 
   // Return the groups for which cleanup waits, as numbers or as a phrase for an error message. The
-  // phrase names those that hold the most, and is empty if no record is held. The caller must hold
-  // no lock.
+  // phrase names those that hold the most, or the largest topic if no record is held. The caller
+  // must hold no lock.
   std::vector<HeldRecords> CountHeld() const;
   std::string DescribeHolders() const;
 
  private:
   struct Deletion;
 
+  std::string DescribeLargestTopic() const;
   absl::Status AdvanceLogStarts(absl::Span<const LogStart> log_starts);
   absl::StatusOr<Deletion> Plan(std::shared_ptr<Partition> partition, const Holds& holds,
                                 const HeldTopic& topic, absl::Span<const Holder> holders) const;

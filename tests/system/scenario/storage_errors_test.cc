@@ -87,6 +87,18 @@ TEST_CASE("a full disk is counted and reported for appends, commits and topic ch
   observed.files.Heal();
 }
 
+TEST_CASE("a full disk names the largest topic if no group holds records back",
+          "[scenario][not-leader]") {
+  ObservedLog observed;
+  observed.FillAndClose();
+  observed.Open();
+  const Topic small = *observed.log.OpenTopic("small");
+  observed.files.FailAll("WriteAt", FaultFileSystem::Fault::kDiskFull);
+  const absl::Status refused = small.Append({.value = "v"}).status();
+  CHECK_THAT(std::string(refused.message()), Contains("the largest topic, t, keeps 42"));
+  observed.files.Heal();
+}
+
 TEST_CASE("a segment that retention cannot delete is reported", "[scenario]") {
   ObservedLog observed;
   observed.FillAndClose();
