@@ -70,6 +70,10 @@ struct KafkaServerOptions {
   // the client opts out. Does not apply to `http_topics` or a TestBroker's own methods. Default
   // true.
   bool auto_create_topics = true;
+  // Lets every user of this machine read and write a log on disk through a loopback address without
+  // TLS or a login. Required for such an address on systems other than Linux. Default false: only
+  // this process's user, the owner of the log's directory and root can connect.
+  bool allow_local_users = false;
 };
 
 // Serves a log over the Kafka protocol until the server or the log is closed. On the same port, GET

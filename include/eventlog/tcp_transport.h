@@ -17,14 +17,18 @@ struct TcpTransportOptions {
   // Allows such addresses without TLS: any client that can reach the port can read the log. Default
   // false.
   bool insecure_plaintext = false;
+  // Lets every user of this machine read the log through a loopback address without TLS. Required
+  // for such an address on systems other than Linux. Default false: only this process's user and
+  // root can connect.
+  bool allow_local_users = false;
 };
 
 // Creates a transport whose addresses are "host:port". It uses up to two threads. InvalidArgument
 // (kInvalidOption: a file of `tls` is missing, password-protected or does not match the others, or
 // the certificate is not valid for both serverAuth and clientAuth), ResourceExhausted (out of file
-// descriptors). Transport::Serve returns InvalidArgument for an address that needs TLS or cannot be
-// resolved, and FailedPrecondition for one that is in use. Transport::CheckReachable rejects
-// 0.0.0.0, [::] and port 0 (kInvalidOption).
+// descriptors). Transport::Serve returns InvalidArgument for an address that needs TLS or
+// `allow_local_users`, or cannot be resolved, and FailedPrecondition for one that is in use.
+// Transport::CheckReachable rejects 0.0.0.0, [::] and port 0 (kInvalidOption).
 [[nodiscard]] absl::StatusOr<std::unique_ptr<Transport>> NewTcpTransport(
     const TcpTransportOptions& options = {});
 

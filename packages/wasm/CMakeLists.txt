@@ -36,7 +36,8 @@ set(linux
   base/checksum_avx2 io/secret_file
   client/log_backup engine/engine_read_only engine/engine_shared tailing/log_tailer
   tailing/partition_tailer
-  net/standby_thread net/frame_client net/listener net/loop net/tcp_link net/tcp_transport net/tls
+  net/standby_thread net/frame_client net/listener net/local_users
+  net/loop net/tcp_link net/tcp_transport net/tls
   console/event_stores security/digest)
 list(JOIN linux | linux)
 add_executable(broker ${src}/inspect/stored_file.cc ${src}/os/posix/system_clock.cc)

@@ -113,6 +113,12 @@ inline void AddPartition(CLI::App* app, std::optional<int32_t>* partition) {
       ->type_name("P");
 }
 
+inline void AddAllowLocalUsers(CLI::App* app, bool* allow) {
+  app->add_flag("--allow-local-users", *allow,
+                "Let every user of this machine connect to a loopback address without a login "
+                "(default: only the log's user and root)");
+}
+
 inline void AddJsonFlag(CLI::App* app, bool* json) {
   app->add_flag("--json", *json, "Print the output as JSON");
 }

@@ -93,6 +93,7 @@ void AddBackup(CLI::App* app, Action* action) {
           "How far back a store can restore (default: as before, or 7d)");
   AddText(sub, "--metrics", "HOST:PORT", &command.metrics, "Serve Prometheus metrics at /metrics")
       ->needs(follow);
+  AddAllowLocalUsers(sub, &command.allow_local_users);
   AddStoreOptions(sub, &command.store);
   AddNoProgress(sub, &command.progress);
 }

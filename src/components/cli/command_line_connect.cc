@@ -20,6 +20,7 @@ void AddConnect(CLI::App* app, Action* action) {
   sub->add_option("--metrics", command.metrics, "Serve Prometheus metrics at this address")
       ->check(NotEmpty())
       ->type_name("ADDRESS:PORT");
+  AddAllowLocalUsers(sub, &command.allow_local_users);
 }
 
 void AddConnectorAdopt(CLI::App* connector, Action* action) {

@@ -53,6 +53,7 @@ void AddSecurityOptions(CLI::App* sub, ServeCommand* command) {
   sub->add_flag(
       "--insecure-plaintext", command->insecure_plaintext,
       "Allow a non-local address without TLS; anyone who can connect can read and write the log");
+  AddAllowLocalUsers(sub, &command->allow_local_users);
 }
 
 }  // namespace
@@ -72,6 +73,7 @@ void AddConsole(CLI::App* app, Action* action) {
          "Local address to listen on; other machines cannot connect (default: any free port)")
       ->type_name("ADDRESS:PORT");
   sub->add_option("--console-url", command.url, kProxyUrl)->type_name("URL");
+  AddAllowLocalUsers(sub, &command.allow_local_users);
   sub->add_flag(
       "--shared", command.shared,
       "Open the log in shared mode, so that the console can reset groups and cancel jobs");

@@ -227,6 +227,7 @@ struct BackupCommand {
   std::string every = {};    // see ContinuousBackupOptions::interval; empty: the default
   std::string keep = {};     // likewise
   std::string metrics = {};  // the address to serve them on; empty: none
+  bool allow_local_users = false;
 };
 absl::StatusOr<int> RunBackup(const BackupCommand& command, Output* output);
 absl::StatusOr<int> RunStoreBackup(const BackupCommand& command, Output* output);
@@ -281,6 +282,7 @@ struct ConsoleCommand {
   std::string directory = {};
   std::string listen = "127.0.0.1:0";
   std::string url = {};  // public URL, if behind a proxy
+  bool allow_local_users = false;
   bool shared = false;
 };
 // Serves the web console until SIGINT or SIGTERM, and then shuts down cleanly.
@@ -311,6 +313,7 @@ struct ConnectCommand {
   std::string directory = {};
   std::string pipeline_file = {};
   std::string metrics = {};  // the address at which to serve them
+  bool allow_local_users = false;
   bool check = false;
 };
 // Runs a pipeline file until SIGINT or SIGTERM.
@@ -338,6 +341,7 @@ struct ServeCommand {
   std::vector<std::string> advertise = {};
   TlsOptions tls = {};
   bool insecure_plaintext = false;
+  bool allow_local_users = false;
   int32_t num_partitions = 1;
   bool no_auto_create_topics = false;
   int32_t brokers = 1;          // with `memory`: number of brokers that clients see

@@ -27,9 +27,9 @@ absl::StatusOr<int> RunConnect(const ConnectCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenToRun({.directory = command.directory, .shared = true}));
   std::unique_ptr<net::MetricsServer> metrics;
   if (!command.metrics.empty()) {
-    EVENTLOG_ASSIGN_OR_RETURN(metrics, net::MetricsServer::Start(command.metrics, [&log] {
-                                return PrometheusText(log);
-                              }));
+    const auto text = [&log] { return PrometheusText(log); };
+    const auto owner = command.allow_local_users ? std::nullopt : std::optional(command.directory);
+    EVENTLOG_ASSIGN_OR_RETURN(metrics, net::MetricsServer::Start(command.metrics, owner, text));
   }
   EVENTLOG_ASSIGN_OR_RETURN(Connectors connectors, Connectors::Start(pipeline, log));
   EVENTLOG_RETURN_IF_ERROR(WaitForStop(output, [&] {

@@ -14,8 +14,9 @@ absl::StatusOr<int> RunConsole(const ConsoleCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(Log log,
                             command.shared ? OpenToRun(shared) : OpenToRead(command.directory));
   const Log shown = log.NewHandle();
-  EVENTLOG_ASSIGN_OR_RETURN(
-      const auto server, kafka::ConsoleServer::Start(std::move(log), command.listen, command.url));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto server,
+                            kafka::ConsoleServer::Start(std::move(log), command.listen, command.url,
+                                                        command.allow_local_users));
   EVENTLOG_RETURN_IF_ERROR(output->Append("http://" + server->address() + "/\n"));
   EVENTLOG_RETURN_IF_ERROR(WaitForStop(output, [&] { return shown.ListTopics().status(); }));
   return kExitGood;

@@ -268,7 +268,8 @@ absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output) {
                                 .console = command.console,
                                 .http_topics = http_topics,
                                 .console_url = command.console_url,
-                                .auto_create_topics = !command.no_auto_create_topics};
+                                .auto_create_topics = !command.no_auto_create_topics,
+                                .allow_local_users = command.allow_local_users};
   EVENTLOG_RETURN_IF_ERROR(SetListeners(command, &options));
   EVENTLOG_ASSIGN_OR_RETURN(const auto topics, kafka::ParseTopics(command.topics));
   StopOnSignals();

@@ -148,7 +148,8 @@ absl::Status Follow(const BackupCommand& command, ContinuousBackup* backup, Stat
   std::unique_ptr<net::MetricsServer> metrics;
   if (!command.metrics.empty()) {
     const auto text = [backup] { return PrometheusText(backup->Describe()); };
-    EVENTLOG_ASSIGN_OR_RETURN(metrics, net::MetricsServer::Start(command.metrics, text));
+    const auto owner = command.allow_local_users ? std::nullopt : std::optional(command.directory);
+    EVENTLOG_ASSIGN_OR_RETURN(metrics, net::MetricsServer::Start(command.metrics, owner, text));
     Note(fmt::format("metrics are at http://{}/metrics", metrics->address()));
   }
 #else

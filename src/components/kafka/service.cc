@@ -38,6 +38,18 @@ absl::StatusOr<std::vector<net::Address>> AddressesOf(const KafkaServerOptions& 
   return addresses;
 }
 
+// Fails the first request of a connection, so that the client's log shows a reason.
+std::optional<net::Answer> RefuseStranger(std::string_view frame) {
+  std::optional<net::Answer> answer;
+  Exchange exchange({}, {frame},
+                    [&](std::optional<net::Answer> sent) { answer = std::move(sent); });
+  if (!exchange.Open()) exchange.UseOldestVersion();
+  ApiVersionsResponse response;
+  response.error_code = ErrorCode::kClusterAuthorizationFailed;
+  if (exchange.api().key == api::kApiVersions.key) exchange.Answer(std::move(response));
+  return answer;
+}
+
 }  // namespace
 
 Service::Service(std::shared_ptr<internal::Engine> engine, Mark mark,
@@ -84,6 +96,9 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
   sockets.tls = options.tls;
   sockets.max_login = kMaxLogin;
   sockets.may_overlap = IsProduceRequest;
+  sockets.private_to = engine->options().directory;
+  if (options.allow_local_users || engine->options().memory) sockets.private_to.reset();
+  sockets.refuse_stranger = RefuseStranger;
   if (MustLogIn(options.security)) {
     sockets.new_session = [] { return std::make_shared<Login>(); };
   }
@@ -188,7 +203,7 @@ std::vector<net::HttpRoute> Service::Routes(const KafkaServerOptions& options) {
 std::unique_ptr<net::HttpServer> Service::MakeHttp(const KafkaServerOptions& options,
                                                    std::string proxy_origin) {
   net::HttpServerOptions http = {Routes(options), kMaxIdle};
-  http.host_name = brokers_.advertised_host();
+  http.host_names = brokers_.advertised_hosts();
   http.proxy_origin = std::move(proxy_origin);
   if (MustLogIn(options.security)) {
     http.max_login = kMaxLogin;

@@ -13,7 +13,8 @@ find_package(OpenSSL REQUIRED)
 eventlog_component(net
   PRIVATE OpenSSL::SSL
   SOURCES address.cc buffer_pool.cc frame_client.cc frame_server.cc http_message.cc http_parser.cc
-          http_server.cc listener.cc loop.cc metrics_server.cc standby_thread.cc tcp_link.cc tls.cc)
+          http_server.cc listener.cc local_users.cc loop.cc metrics_server.cc standby_thread.cc
+          tcp_link.cc tls.cc)
 # The application may use another version of Asio, so our copy gets private names.
 set(asio_names asio asio_detail_posix_thread_function asio_signal_handler
   asio_handler_alloc_helpers asio_handler_cont_helpers asio_handler_invoke_helpers

@@ -34,6 +34,8 @@ std::string Address::ToString() const {
   return fmt::format(fmt::runtime(is_ipv6 ? "[{}]:{}" : "{}:{}"), host, port);
 }
 
+bool Address::is_local() const { return host == kLocalhost || IsLoopback(host); }
+
 absl::StatusOr<Address> ParseAddress(std::string_view text) {
   Address address;
   const std::size_t colon = text.rfind(':');
@@ -64,9 +66,9 @@ absl::Status CheckReachable(const Address& address) {
 
 absl::Status CheckProtected(const Address& address, const TlsOptions& tls, bool insecure_plaintext,
                             std::string_view what) {
-  // Any host name other than localhost may resolve to a public address.
-  const bool is_local = address.host == kLocalhost || IsLoopback(address.host);
-  if (is_local || !tls.certificate_file.empty() || insecure_plaintext) return absl::OkStatus();
+  if (address.is_local() || !tls.certificate_file.empty() || insecure_plaintext) {
+    return absl::OkStatus();
+  }
   return internal::MakeError(
       ErrorReason::kInvalidOption,
       fmt::format("other machines may reach {}, and TLS is off: set the option tls, or set the "

@@ -18,6 +18,9 @@ struct Address {
   uint16_t port = 0;
 
   std::string ToString() const;  // "127.0.0.1:9092" or "[::1]:9092"
+  // Whether only this machine can connect. Any host name other than localhost may resolve to a
+  // public address.
+  bool is_local() const;
 };
 
 // Parses the format of ToString; the host may also be a name. Fails with InvalidArgument

@@ -13,6 +13,7 @@
 
 #include "eventlog/clock.h"
 #include "eventlog/status_macros.h"
+#include "net/address.h"
 #include "net/link.h"
 #include "net/listener.h"
 
@@ -148,6 +149,7 @@ class Connection final : public FrameReader, public std::enable_shared_from_this
     return peer_.session == nullptr ? Session::Trust::kTrusted : peer_.session->trust();
   }
   bool is_unauthenticated() const { return trust() == Session::Trust::kUnauthenticated; }
+  bool is_stranger() const { return peer_.access == LocalAccess::kStranger; }
   void ReadLength();
   void OnFrameRead();
   void SetInput(Input input) {
@@ -209,8 +211,9 @@ void Connection::ReadLength() {
     }
     self->frame_bytes_ = LoadLength(self->length_);
     self->is_unauthenticated_frame_ = self->is_unauthenticated();
-    const std::size_t most = self->is_unauthenticated_frame_ ? kMaxUnauthenticatedBytes
-                                                             : server->options.max_frame_bytes;
+    const std::size_t most = self->is_unauthenticated_frame_ || self->is_stranger()
+                                 ? kMaxUnauthenticatedBytes
+                                 : server->options.max_frame_bytes;
     if (self->frame_bytes_ > most) return self->SetInput(Input::kEnded);
     self->ReadFrame();
   };
@@ -266,6 +269,10 @@ void Connection::Handle() {
   const auto server = server_.lock();
   requests_.push_back({std::exchange(admitted_, 0), is_unauthenticated_frame_});
   const std::string_view bytes(frame_.get(), frame_bytes_);
+  if (is_stranger()) {
+    const auto& refuse = server->options.refuse_stranger;
+    return Reply(&requests_.back(), refuse ? refuse(bytes) : std::nullopt);
+  }
   server->handler(
       peer_, {bytes, std::move(frame_)},
       [pending = PendingReply(shared_from_this(), &requests_.back())](
@@ -278,8 +285,8 @@ void Connection::HandOver() {
   // Remove this connection from the frame server. That calls on_close, because the handler may have
   // state from earlier frames.
   End();
-  server->options.http->Serve(std::move(link), peer_.host, {length_.data(), length_.size()},
-                              server->memory);
+  server->options.http->Serve(std::move(link), peer_.host, peer_.access,
+                              {length_.data(), length_.size()}, server->memory);
 }
 
 void Connection::Reply(Request* request, std::optional<Answer> response) {
@@ -388,16 +395,22 @@ absl::StatusOr<std::unique_ptr<FrameServer>> FrameServer::Listen(Loop* loop,
 }
 
 absl::Status FrameServer::AlsoListen(const std::string& host, uint16_t* port) {
-  const auto accept = [this, number = state_->listeners.size()](std::unique_ptr<Link> link,
-                                                                Listener::Ends ends) {
+  const FrameServerOptions& options = state_->options;
+  const bool logs_in = options.new_session != nullptr;
+  const bool trusts_machine =
+      Address{host}.is_local() && !logs_in && options.tls.certificate_file.empty();
+  const auto accept = [this, trusts_machine, number = state_->listeners.size()](
+                          std::unique_ptr<Link> link, Listener::Ends ends) {
     Peer peer = {std::move(ends.host), std::move(ends.local_host), ends.local_port, number,
                  NextConnection()};
+    if (trusts_machine)
+      peer.access = ends.is_stranger ? LocalAccess::kStranger : LocalAccess::kUser;
     const auto connection = std::make_shared<Connection>(std::move(link), std::move(peer), state_);
     state_->connections.insert(connection);
     connection->Start();
   };
-  const FrameServerOptions& options = state_->options;
-  const Listener::Options where = {host, *port, options.tls, options.new_session != nullptr};
+  const Listener::Options where = {host, *port, options.tls, logs_in,
+                                   trusts_machine ? options.private_to : std::nullopt};
   EVENTLOG_ASSIGN_OR_RETURN(auto listener, Listener::Listen(state_->loop, where, accept));
   *port = listener->port();
   state_->listeners.push_back(std::move(listener));

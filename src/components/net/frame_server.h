@@ -57,6 +57,7 @@ struct Peer {
   uint64_t connection = 0;                // unique connection ID
   std::shared_ptr<Session> session = {};  // null if all clients are trusted
   std::weak_ptr<FrameReader> reader = {};
+  LocalAccess access = LocalAccess::kOther;
 };
 
 struct FrameServerOptions {
@@ -74,6 +75,12 @@ struct FrameServerOptions {
   // session.
   std::function<std::shared_ptr<Session>()> new_session = {};
   absl::Duration max_login = absl::InfiniteDuration();  // authentication timeout
+  // The directory of the log, or "" if it is unknown. On a loopback address without TLS or
+  // sessions, only its owner, this process's user and root are served. If nullopt, everyone is.
+  std::optional<std::string> private_to = "";
+  // Returns the response to another user's frame, which is at most 64 KiB. If it is null or returns
+  // nullopt, the connection is closed.
+  std::function<std::optional<Answer>(std::string_view frame)> refuse_stranger = {};
   // If set, HTTP connections to the same port are passed to this server. They are recognized by
   // their first four bytes: an HTTP method, read as a frame length, would be about a gigabyte. Must
   // outlive the FrameServer. If null, only frames are served.
@@ -95,7 +102,7 @@ class FrameServer {
   using Handler = std::function<void(const Peer& peer, PinnedBytes frame, Reply reply)>;
 
   // Fails with FailedPrecondition if the address is in use or not local, and with InvalidArgument
-  // if `tls` is invalid. `loop` must outlive the server.
+  // if `tls` is invalid or `private_to` cannot be enforced. `loop` must outlive the server.
   static absl::StatusOr<std::unique_ptr<FrameServer>> Listen(Loop* loop,
                                                              const FrameServerOptions& options,
                                                              Handler handler);

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/text.h"
@@ -62,7 +63,30 @@ std::string_view ReasonPhrase(int status) {
 // name such as evil.example resolve to this server.
 bool IsPrivateName(std::string_view host) {
   return host.starts_with('[') || host.find('.') == host.npos || host.ends_with(".localhost") ||
-         host.find_first_not_of("0123456789.") == host.npos;
+         host.ends_with(".internal") || host.find_first_not_of("0123456789.") == host.npos;
+}
+
+// Returns the host of "name:port" or "https://name:port", in lower case.
+std::string NameOf(std::string_view address) {
+  if (const std::size_t scheme = address.find("://"); scheme != address.npos) {
+    address.remove_prefix(scheme + 3);
+  }
+  return absl::AsciiStrToLower(internal::ToAbsl(address.substr(0, address.rfind(':'))));
+}
+
+bool IsOwnName(const std::string& name, const HttpServerOptions& options) {
+  return IsPrivateName(name) || std::ranges::any_of(options.host_names, [&](const auto& own) {
+           return absl::EqualsIgnoreCase(name, own);
+         });
+}
+
+// Returns whether the Host header may come from DNS rebinding. A browser sends no Origin header in
+// a GET request of the same origin.
+bool HasForeignHost(const HttpRequest& request, const HttpServerOptions& options) {
+  const std::string* const host = request.Header("host");
+  if (host == nullptr) return false;
+  const std::string name = NameOf(*host);
+  return !IsOwnName(name, options) && name != NameOf(options.proxy_origin);
 }
 
 // Returns whether the request is cross-origin, according to the browser's Origin header.
@@ -90,9 +114,7 @@ bool IsForeign(const HttpRequest& request, const HttpServerOptions& options) {
     return address;
   };
   const std::string_view page = std::string_view(*origin).substr(scheme + kSchemeSeparator.size());
-  if (!equal(without_port(page), without_port(*host))) return true;
-  const std::string_view name = std::string_view(*host).substr(0, host->rfind(':'));
-  return !IsPrivateName(name) && !equal(name, options.host_name);
+  return !equal(without_port(page), without_port(*host)) || !IsOwnName(NameOf(*host), options);
 }
 
 class HttpConnection;
@@ -111,11 +133,12 @@ namespace {
 // Serves the requests of one connection sequentially.
 class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
  public:
-  HttpConnection(std::unique_ptr<Link> link, std::string host, std::string_view begin,
-                 std::shared_ptr<RequestMemory> memory,
+  HttpConnection(std::unique_ptr<Link> link, std::string host, LocalAccess access,
+                 std::string_view begin, std::shared_ptr<RequestMemory> memory,
                  const std::shared_ptr<HttpServer::State>& server)
       : link_(std::move(link)),
         host_(std::move(host)),
+        access_(access),
         memory_(std::move(memory)),
         server_(server),
         in_(begin) {}
@@ -192,6 +215,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
 
   const std::unique_ptr<Link> link_;
   const std::string host_;
+  const LocalAccess access_;
   const std::shared_ptr<RequestMemory> memory_;
   const std::weak_ptr<HttpServer::State> server_;
   std::array<char, kReadBytes> buffer_ = {};
@@ -287,6 +311,16 @@ void HttpConnection::CheckHead() {
   if (route_ != nullptr && route_->refuse) {
     std::optional<HttpResponse> refusal = route_->refuse(request);
     return refusal.has_value() ? RefuseHead(*std::move(refusal)) : TakeRoute();
+  }
+  if (access_ == LocalAccess::kStranger) {
+    return Refuse(403,
+                  "only the log's own user and root may connect; to admit every user of this "
+                  "machine, start the server with --allow-local-users");
+  }
+  if (access_ == LocalAccess::kUser && HasForeignHost(request, server->options)) {
+    return Refuse(403,
+                  "the Host header has a foreign name; use an IP address or localhost, or give the "
+                  "server its name with --advertise or --console-url");
   }
   if (IsForeign(request, server->options)) {
     return Refuse(403,
@@ -529,10 +563,10 @@ HttpServer::~HttpServer() {
   for (const auto& connection : std::exchange(state_->connections, {})) connection->Close();
 }
 
-void HttpServer::Serve(std::unique_ptr<Link> link, std::string host, std::string_view begin,
-                       const std::shared_ptr<RequestMemory>& memory) {
-  const auto connection =
-      std::make_shared<HttpConnection>(std::move(link), std::move(host), begin, memory, state_);
+void HttpServer::Serve(std::unique_ptr<Link> link, std::string host, LocalAccess access,
+                       std::string_view begin, const std::shared_ptr<RequestMemory>& memory) {
+  const auto connection = std::make_shared<HttpConnection>(std::move(link), std::move(host), access,
+                                                           begin, memory, state_);
   state_->connections.insert(connection);
   connection->Start();
 }

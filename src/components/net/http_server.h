@@ -17,6 +17,13 @@
 
 namespace eventlog::inline v1::net {
 
+// How a client stands to a loopback address that has no login.
+enum class LocalAccess {
+  kOther,     // it has connected to another kind of address
+  kUser,      // it is admitted, but may be a browser that runs a foreign page
+  kStranger,  // it belongs to another user, and may use only routes that check a token
+};
+
 struct HttpServerOptions {
   std::vector<HttpRoute> routes = {};
   absl::Duration max_idle = absl::InfiniteDuration();  // a connection idle for this long is closed
@@ -26,9 +33,9 @@ struct HttpServerOptions {
                      absl::AnyInvocable<void(bool is_right)> then)>
       check_password = {};
   absl::Duration max_login = absl::InfiniteDuration();  // authentication timeout
-  // The public DNS name of this host. Browser requests from a page that was loaded under any other
-  // public name are rejected.
-  std::string host_name = {};
+  // The public DNS names of this host. Browser requests from a page that was loaded under any other
+  // public name are rejected. With LocalAccess::kUser, so are all requests for such a name.
+  std::vector<std::string> host_names = {};
   // If a proxy is in front of the server, the Origin header that browsers send for the proxy's
   // pages, such as "https://log.example".
   std::string proxy_origin = {};
@@ -46,8 +53,8 @@ class HttpServer {
 
   // Takes over the connection of a client at `host`. `begin` holds the bytes that were already read
   // from the connection. The memory for its request bodies is reserved from `memory`.
-  void Serve(std::unique_ptr<Link> link, std::string host, std::string_view begin,
-             const std::shared_ptr<RequestMemory>& memory);
+  void Serve(std::unique_ptr<Link> link, std::string host, LocalAccess access,
+             std::string_view begin, const std::shared_ptr<RequestMemory>& memory);
 
   struct State;  // shared with the connections, which may outlive this object
 

@@ -7,9 +7,13 @@
 #include <utility>
 #include <vector>
 
+#include "base/error.h"
+#include "base/text.h"
 #include "eventlog/status_macros.h"
+#include "fmt/format.h"
 #include "net/address.h"
 #include "net/asio.h"
+#include "net/local_users.h"
 #include "net/socket.h"
 #include "net/tcp_link.h"
 #include "net/tls.h"
@@ -55,8 +59,14 @@ absl::StatusOr<std::set<tcp::endpoint>> EndpointsOf(Loop* loop, const std::strin
 // A listening socket.
 class ListenSocket : public std::enable_shared_from_this<ListenSocket> {
  public:
-  ListenSocket(Loop* loop, std::shared_ptr<asio::ssl::context> tls, Listener::Accept accept)
-      : loop_(loop), tls_(std::move(tls)), accept_(std::move(accept)), acceptor_(loop->context()) {}
+  // Without `users`, no client is a stranger.
+  ListenSocket(Loop* loop, std::shared_ptr<asio::ssl::context> tls, std::set<uint32_t> users,
+               Listener::Accept accept)
+      : loop_(loop),
+        tls_(std::move(tls)),
+        users_(std::move(users)),
+        accept_(std::move(accept)),
+        acceptor_(loop->context()) {}
 
   std::error_code Open(const tcp::endpoint& endpoint) {
     std::error_code error = OpenSocket(endpoint.protocol(), &acceptor_);
@@ -67,6 +77,17 @@ class ListenSocket : public std::enable_shared_from_this<ListenSocket> {
     return error;
   }
   uint16_t port() const { return acceptor_.local_endpoint().port(); }
+  absl::Status CheckIdentifiesUsers() const {
+    const tcp::endpoint local = acceptor_.local_endpoint();
+    const absl::Status found =
+        users_.empty() ? absl::OkStatus() : UserOfSocket(local, {local.protocol(), 0}).status();
+    if (found.ok()) return found;
+    return internal::MakeError(
+        ErrorReason::kInvalidOption,
+        fmt::format("cannot tell which user connects to port {} ({}): set the option "
+                    "allow_local_users to admit every user of this machine",
+                    local.port(), internal::ToStd(found.message())));
+  }
   void Wait() {
     acceptor_.async_wait(tcp::acceptor::wait_read, [weak = weak_from_this()](std::error_code) {
       if (const auto listen_socket = weak.lock()) listen_socket->AcceptAll();
@@ -95,11 +116,18 @@ class ListenSocket : public std::enable_shared_from_this<ListenSocket> {
     client.set_option(tcp::no_delay(true), error);
     client.non_blocking(true, error);
     accept_(MakeTcpLink(std::move(client), tls_),
-            {HostOf(remote.address()), HostOf(local.address()), local.port()});
+            {HostOf(remote.address()), HostOf(local.address()), local.port(),
+             IsStranger(remote, local)});
+  }
+  bool IsStranger(const tcp::endpoint& client, const tcp::endpoint& server) const {
+    if (users_.empty()) return false;
+    const absl::StatusOr<uint32_t> user = UserOfSocket(client, server);
+    return !user.ok() || !users_.contains(*user);
   }
 
   Loop* const loop_;
   const std::shared_ptr<asio::ssl::context> tls_;
+  const std::set<uint32_t> users_;
   const Listener::Accept accept_;
   tcp::acceptor acceptor_;
   std::unique_ptr<Loop::Planned> again_;
@@ -137,19 +165,21 @@ absl::StatusOr<std::unique_ptr<Listener>> Listener::Listen(Loop* loop, const Opt
                                                            Accept accept) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto tls, ServerTls(options.tls, options.clients_log_in));
   EVENTLOG_ASSIGN_OR_RETURN(const auto endpoints, EndpointsOf(loop, options.host, options.port));
+  const auto users = options.private_to.transform(OwnUsers).value_or(std::set<uint32_t>());
   auto listener = std::make_unique<TcpListener>();
   // If the port is 0, retry: the port that the kernel picked for the host's first address may be in
   // use on its other addresses.
   int tries = options.port == 0 ? 10 : 1;
   std::error_code error;
   do {
-    error = listener->Open(endpoints,
-                           [&] { return std::make_shared<ListenSocket>(loop, tls, accept); });
+    error = listener->Open(
+        endpoints, [&] { return std::make_shared<ListenSocket>(loop, tls, users, accept); });
   } while (error == asio::error::address_in_use && --tries > 0);
   if (error) {
     return absl::FailedPreconditionError("cannot listen on " + options.host + ":" +
                                          std::to_string(options.port) + ": " + error.message());
   }
+  EVENTLOG_RETURN_IF_ERROR(listener->listen_sockets.front()->CheckIdentifiesUsers());
   for (const auto& listen_socket : listener->listen_sockets) listen_socket->Wait();
   return listener;
 }

@@ -23,7 +23,8 @@ MetricsServer::MetricsServer(std::function<std::string()> metrics)
     : http_(&loop_, {.routes = {MetricsRoute(std::move(metrics))}, .max_idle = kMaxScraperIdle}) {}
 
 absl::StatusOr<std::unique_ptr<MetricsServer>> MetricsServer::Start(
-    const std::string& listen, std::function<std::string()> metrics) {
+    const std::string& listen, std::optional<std::string> private_to,
+    std::function<std::string()> metrics) {
   EVENTLOG_ASSIGN_OR_RETURN(Address address, ParseAddress(listen));
   std::unique_ptr<MetricsServer> server;
   EVENTLOG_RETURN_IF_ERROR(
@@ -32,6 +33,7 @@ absl::StatusOr<std::unique_ptr<MetricsServer>> MetricsServer::Start(
                                       .port = address.port,
                                       .max_memory_bytes = 1 << 20,
                                       .max_idle = kMaxScraperIdle,
+                                      .private_to = std::move(private_to),
                                       .http = &server->http_};
   const auto reject = [](const Peer&, const PinnedBytes&, FrameServer::Reply reply) {
     reply(std::nullopt);

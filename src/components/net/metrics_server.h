@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -15,9 +16,10 @@ namespace eventlog::inline v1::net {
 // Has its own thread, and neither TLS nor authentication.
 class MetricsServer {
  public:
-  // `metrics` returns the Prometheus text, and must not block. Fails like ParseAddress,
-  // FrameServer::Listen and Loop::Start.
+  // `private_to` is as in FrameServerOptions. `metrics` returns the Prometheus text, and must not
+  // block. Fails like ParseAddress, FrameServer::Listen and Loop::Start.
   static absl::StatusOr<std::unique_ptr<MetricsServer>> Start(const std::string& listen,
+                                                              std::optional<std::string> private_to,
                                                               std::function<std::string()> metrics);
   ~MetricsServer() { loop_.Close(); }
 

@@ -107,6 +107,7 @@ class TcpEndpoint {
     options.max_memory_bytes = kMaxMemoryBytes;
     options.max_idle = kMaxIdle;
     options.tls = options_.tls;
+    if (options_.allow_local_users) options.private_to.reset();
     const auto serve = [this, current](const net::Peer& /*peer*/, const net::PinnedBytes& frame,
                                        net::FrameServer::Reply reply) {
       const auto once = std::make_shared<ReplyOnce>(&loop_, std::move(reply));

@@ -30,7 +30,8 @@ ConsoleServer::~ConsoleServer() { loop_.Close(); }
 
 absl::StatusOr<std::unique_ptr<ConsoleServer>> ConsoleServer::Start(Log log,
                                                                     const std::string& listen,
-                                                                    const std::string& url) {
+                                                                    const std::string& url,
+                                                                    bool allow_local_users) {
   EVENTLOG_ASSIGN_OR_RETURN(std::string proxy_origin, ProxyOrigin(url));
   EVENTLOG_ASSIGN_OR_RETURN(net::Address address, net::ParseAddress(listen));
   if (!net::CheckProtected(address, {}, /*insecure_plaintext=*/false, "").ok()) {
@@ -48,6 +49,8 @@ absl::StatusOr<std::unique_ptr<ConsoleServer>> ConsoleServer::Start(Log log,
   sockets.port = address.port;
   sockets.max_memory_bytes = kMaxConsoleBytes;
   sockets.max_idle = kMaxConsoleIdle;
+  sockets.private_to = server->log_.options().directory;
+  if (allow_local_users) sockets.private_to.reset();
   sockets.http = &server->http_;
   const auto refuse = [](const net::Peer& /*peer*/, const net::PinnedBytes& /*frame*/,
                          net::FrameServer::Reply reply) { reply(std::nullopt); };

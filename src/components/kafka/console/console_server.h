@@ -17,11 +17,13 @@ class ConsoleServer {
  public:
   // Listens on `listen`, which must be a loopback address because no login is required.
   // "127.0.0.1:0" picks a free port. `url` is the console's proxy URL, or empty without a proxy.
+  // `allow_local_users` is as in KafkaServerOptions.
   // Fails with InvalidArgument (kInvalidOption) if either argument is invalid, FailedPrecondition
   // if the port is in use, and ResourceExhausted if the process is out of file descriptors or
   // threads.
   static absl::StatusOr<std::unique_ptr<ConsoleServer>> Start(Log log, const std::string& listen,
-                                                              const std::string& url);
+                                                              const std::string& url,
+                                                              bool allow_local_users);
   // Closes all connections, and waits for the requests that are still reading the log.
   ~ConsoleServer();
   ConsoleServer(const ConsoleServer&) = delete;

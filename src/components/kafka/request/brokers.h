@@ -36,11 +36,13 @@ class Brokers {
   absl::Status AddListener(const std::string& advertised);
   // Adds a broker with this port to a listener (0 is the first). Call it before the first request.
   void Add(std::size_t listener, uint16_t port) { listeners_[listener].ports.push_back(port); }
-  // Returns the first listener's advertised host. If empty, clients get the address they connected
-  // to.
-  std::string advertised_host() const {
-    const auto& advertised = listeners_.front().advertised;
-    return advertised.has_value() ? advertised->host : std::string();
+  // Returns the hosts of the listeners that advertise a fixed address.
+  std::vector<std::string> advertised_hosts() const {
+    std::vector<std::string> hosts;
+    for (const auto& listener : listeners_) {
+      if (listener.advertised.has_value()) hosts.push_back(listener.advertised->host);
+    }
+    return hosts;
   }
 
   int32_t count() const { return static_cast<int32_t>(listeners_.front().ports.size()); }
