@@ -78,7 +78,7 @@ absl::StatusOr<PartitionTransactions> DecodePartitionTransactions(std::string_vi
 // (commit or abort), its record value lists the transaction's end offset in each partition.
 // engine/transactions/transactional_id.cc defines the other fields of the value.
 inline constexpr std::string_view kTransactionStateTopic = "__transaction_state";
-inline constexpr uint16_t kTransactionalIdVersion = 2;
+inline constexpr uint16_t kTransactionalIdVersion = 3;
 struct TransactionEnd {
   std::string_view topic = {};
   int32_t partition = 0;

@@ -41,6 +41,10 @@ class Transactions {
     MutexLock lock(&mutex_);
     return state_;
   }
+  std::vector<OpenTransaction> open() const {
+    MutexLock lock(&mutex_);
+    return state_.open;
+  }
   bool has_any() const {
     MutexLock lock(&mutex_);
     return state_.any;

@@ -41,7 +41,8 @@ eventlog_component(kafka
     topics/known_configs.cc topics/metadata.cc topics/placeholder_topics.cc topics/placement.cc
     topics/pending_produce.cc topics/produce_commits.cc
     topics/records.cc topics/topic_access.cc topics/topic_admin.cc topics/topic_configs.cc
-    transactions/producers.cc transactions/transaction_coordinator.cc)
+    transactions/pending_offsets.cc transactions/producers.cc
+    transactions/transaction_coordinator.cc)
 # GCC 12 falsely warns that the destructor of an empty std::optional may use its uninitialized value
 # (GCC bug 80635).
 target_compile_options(eventlog_kafka PRIVATE

@@ -47,7 +47,7 @@ absl::Status TransactionLog::FindOpen(const LogMoment& now, Ids* ids) {
       if (partition->transactions().first_open() == PartitionTransactions::kNoneOpen) continue;
       const int32_t number = partition->name().identity.partition;
       const int64_t age_ms = now.log_ms - partition->retention_view().newest_append_ms;
-      for (const OpenTransaction& open : partition->transactions().state().open) {
+      for (const OpenTransaction& open : partition->transactions().open()) {
         const auto known = std::find_if(ids->begin(), ids->end(), [&open](const auto& entry) {
           return entry.second.producer().producer_id == open.producer_id;
         });
@@ -81,7 +81,7 @@ absl::Status TransactionLog::StoreOutcome(std::string_view name,
     if (topic == nullptr) continue;  // the topic was deleted concurrently
     id->SetEnd(partition, {EndOf(topic, partition.partition), topic->id()});
   }
-  id->ForgetOffsets();
+  id->offsets().clear();
   return Put(commits, name, id->Encode());
 }
 
@@ -92,9 +92,8 @@ absl::Status TransactionLog::WriteMissingMarkers(const TransactionalId& id) {
     const TransactionalId::PartitionEnd& end = each.second;
     const auto topic = FindTopicOf(partition);
     if (topic == nullptr || (end.topic_id >= 0 && end.topic_id != topic->id())) continue;
-    const PartitionTransactions state =
-        topic->partition(partition.partition)->transactions().state();
-    const bool is_open = std::any_of(state.open.begin(), state.open.end(), [&](const auto& open) {
+    const auto opens = topic->partition(partition.partition)->transactions().open();
+    const bool is_open = std::any_of(opens.begin(), opens.end(), [&](const auto& open) {
       return open.producer_id == writer.producer_id && open.first_offset < end.offset;
     });
     // The partition already has its marker, or the transaction wrote no records to it.

@@ -100,29 +100,6 @@ void TransactionalId::Begin(const LogMoment& now) {
   started_ = now;
 }
 
-void TransactionalId::AddOffsets(const OffsetCommits& commits, CommittedMs committed_ms) {
-  for (const TopicPartitionOffset& offset : commits.offsets) {
-    const TopicPartition partition = {offset.topic, offset.partition};
-    offsets_[{commits.group, partition}] = {offset.offset, offset.leader_epoch,
-                                            committed_ms(commits.group, partition),
-                                            offset.metadata};
-  }
-}
-
-std::vector<OffsetCommits> TransactionalId::Offsets(CommittedMs committed_ms) const {
-  std::vector<OffsetCommits> commits;
-  for (const auto& [key, offset] : offsets_) {
-    // Skip the offset if the group has committed since it was added. Compare the commit times for
-    // equality, not order, because the wall clock may have been set back.
-    const int64_t now_ms = committed_ms(key.group, key.partition);
-    if (now_ms >= 0 && now_ms != offset.before_ms) continue;
-    if (commits.empty() || commits.back().group != key.group) commits.push_back({key.group, {}});
-    commits.back().offsets.push_back({key.partition.topic, key.partition.partition, offset.offset,
-                                      offset.leader_epoch, offset.metadata});
-  }
-  return commits;
-}
-
 TransactionError TransactionalId::End(const WriterIdentity& producer, bool commits,
                                       bool raises_epoch, const LogMoment& now, NewId new_id) {
   const bool was_committed = state_ == State::kPrepareCommit || state_ == State::kCompleteCommit;
@@ -162,12 +139,13 @@ void TransactionalId::Complete() {
   offsets_.clear();
 }
 
-// version u16 2 | state u8 | three producers, each id i64, epoch i16: current, previous,
+// version u16 3 | state u8 | three producers, each id i64, epoch i16: current, previous,
 // marker writer | timeout_ms i32 | used: wall_ms i64, log_ms i64 |
 // partition_count u32, each: topic (u32 length, bytes) | partition i32 | end_offset i64 |
 //   topic_id i32, since version 2 |
 // offset_count u32, each: group (u32 length, bytes) | topic (the same) | partition i32 |
-//   offset i64 | leader_epoch i32 | before_ms i64 | metadata (u32 length, bytes)
+//   offset i64 | leader_epoch i32 | before_ms i64 | metadata (u32 length, bytes) |
+//   topic_id i32 | rank i32, both since version 3
 std::string TransactionalId::Encode() const {
   std::string bytes;
   AppendLe(&bytes, kTransactionalIdVersion);
@@ -192,6 +170,8 @@ std::string TransactionalId::Encode() const {
     AppendLe(&bytes, offset.leader_epoch);
     AppendLe(&bytes, offset.before_ms);
     AppendString(&bytes, offset.metadata);
+    AppendLe(&bytes, offset.topic_id);
+    AppendLe(&bytes, offset.rank);
   }
   return bytes;
 }
@@ -225,14 +205,18 @@ absl::StatusOr<TransactionalId> TransactionalId::Decode(std::string_view bytes) 
                    "the number of pending offsets does not fit the size of the stored record");
   }
   for (uint32_t i = 0; i < offset_count; ++i) {
-    OffsetKey key;
+    PendingKey key;
     key.group = reader.ReadString();
     key.partition = ReadPartition(&reader);
-    Offset offset;
+    PendingOffset offset;
     offset.offset = reader.Read<int64_t>();
     offset.leader_epoch = reader.Read<int32_t>();
     offset.before_ms = reader.Read<int64_t>();
     offset.metadata = reader.ReadString();
+    if (version >= 3) {
+      offset.topic_id = reader.Read<int32_t>();
+      offset.rank = reader.Read<int32_t>();
+    }
     id.offsets_[std::move(key)] = std::move(offset);
   }
   if (!reader.ok() || reader.remaining() != 0) {

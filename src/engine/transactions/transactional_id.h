@@ -37,6 +37,25 @@ enum class TransactionError {
 // from an in-memory counter could repeat ids that earlier processes have issued.
 int64_t NewProducerId(Random* random);
 
+struct PendingKey {
+  std::string group = {};
+  TopicPartition partition = {};
+  friend auto operator<=>(const PendingKey&, const PendingKey&) = default;
+};
+
+struct PendingOffset {
+  static constexpr int32_t kSuperseded = -1;  // as a rank: the group has committed a later offset
+
+  int64_t offset = 0;
+  int32_t leader_epoch = -1;
+  int64_t before_ms = 0;  // when the group last committed for this partition; negative if never
+  std::string metadata = {};
+  int32_t topic_id = -1;  // detects a recreated topic; -1 if the id is unknown
+  // Above the ranks that other transactions had for the same key when this offset was added.
+  int32_t rank = 0;
+};
+using PendingOffsets = std::map<PendingKey, PendingOffset>;
+
 class TransactionalId {
  public:
   enum class State : uint8_t {
@@ -92,16 +111,9 @@ class TransactionalId {
   bool Has(const TopicPartition& partition) const {
     return may_have_more_ || partitions_.contains(partition);
   }
-  // Returns the time of a group's last commit for a partition; negative if there is none.
-  using CommittedMs = absl::FunctionRef<int64_t(const std::string&, const TopicPartition&)>;
-  void AddOffsets(const OffsetCommits& commits, CommittedMs committed_ms);
-  // Whether the transaction has a pending offset for this group and partition.
-  bool HasOffset(const std::string& group, const TopicPartition& partition) const {
-    return offsets_.contains({group, partition});
-  }
-  // Returns the pending offsets to commit. Omits partitions for which the group has committed
-  // another offset since AddOffsets.
-  std::vector<OffsetCommits> Offsets(CommittedMs committed_ms) const;
+  // The offsets that the transaction is going to commit.
+  const PendingOffsets& offsets() const { return offsets_; }
+  PendingOffsets& offsets() { return offsets_; }
   // Decides whether the transaction commits or aborts. Afterwards is_decided() is true, unless the
   // call is a retry after a lost response. If `raises_epoch` is set, the producer epoch is raised,
   // so that delayed batches of this transaction are rejected. On failure, returns kInvalidTxnState
@@ -115,8 +127,6 @@ class TransactionalId {
   void SetEnd(const TopicPartition& partition, const PartitionEnd& end) {
     partitions_[partition] = end;
   }
-  // Drops the pending offsets after they have been committed.
-  void ForgetOffsets() { offsets_.clear(); }
   // Drops the partitions and pending offsets of an open transaction, whose topics a test has
   // deleted. The producer can continue and end the transaction.
   void ForgetContents() {
@@ -134,18 +144,6 @@ class TransactionalId {
   static absl::StatusOr<TransactionalId> Decode(std::string_view bytes);
 
  private:
-  struct OffsetKey {
-    std::string group = {};
-    TopicPartition partition = {};
-    friend auto operator<=>(const OffsetKey&, const OffsetKey&) = default;
-  };
-  struct Offset {
-    int64_t offset = 0;
-    int32_t leader_epoch = -1;
-    int64_t before_ms = 0;  // when the group last committed for this partition; negative if never
-    std::string metadata = {};
-  };
-
   void RaiseEpoch(NewId new_id);
   void Decide(State state, bool raises_epoch, NewId new_id);
 
@@ -161,7 +159,7 @@ class TransactionalId {
   // Set after a restart, when partitions_ may be incomplete: partitions that were added to the
   // transaction but have no records yet are not persisted.
   bool may_have_more_ = false;
-  std::map<OffsetKey, Offset> offsets_;
+  PendingOffsets offsets_;
 };
 
 }  // namespace eventlog::inline v1::internal

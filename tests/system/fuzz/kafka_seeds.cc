@@ -59,7 +59,7 @@ void AddStates(Corpus* states) {
   id.Begin({3, 4});
   id.Add({"t", 1});
   id.Add({"t", 2});
-  id.AddOffsets({"g", {{"t", 1, 5}}}, [](const auto&, const auto&) { return 6; });
+  id.offsets()[{"g", {"t", 1}}] = {.offset = 5, .before_ms = 6, .topic_id = 2, .rank = 1};
   (*states)["seed-transaction"] = '\0' + id.Encode();
   id.End(id.producer(), /*commits=*/true, /*raises_epoch=*/true, {7, 8}, new_id);
   (*states)["seed-decided"] = '\0' + id.Encode();

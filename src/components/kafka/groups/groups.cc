@@ -51,6 +51,12 @@ int64_t PositionOf(const internal::Partition& partition, int64_t committed) {
   return committed == kBeginning ? partition.log_start_offset() : committed;
 }
 
+bool Lists(const internal::OffsetCommits& commits, const PendingKey& key) {
+  return key.group == commits.group && std::ranges::any_of(commits.offsets, [&](const auto& each) {
+           return each.partition == key.partition.partition && each.topic == key.partition.topic;
+         });
+}
+
 // The authorized_operations bits with all group operations set.
 constexpr int32_t kAllOfGroup = 0b1101'0100'1000;
 
@@ -244,9 +250,14 @@ OffsetCommitResponse Groups::Commit(const OffsetCommitRequest& request, ErrorCod
     // A client that is not a member may commit only while the group has no members. In-process
     // consumers count as members.
     const bool is_member = request.generation_id >= 0;
-    return CodeOfCommit(is_member ? engine_->groups()->Commit(commits)
-                                  : engine_->groups()->Alter(commits.group, commits.offsets),
-                        engine_);
+    const auto is_committed = [&commits](const PendingKey& key, const PendingOffset& /*offset*/) {
+      return Lists(commits, key);
+    };
+    return transactions_->Override(TransactionCoordinator::Fate::kSuperseded, is_committed, [&] {
+      return CodeOfCommit(is_member ? engine_->groups()->Commit(commits)
+                                    : engine_->groups()->Alter(commits.group, commits.offsets),
+                          engine_);
+    });
   });
 }
 
@@ -281,7 +292,7 @@ OffsetFetchResponse::Group Groups::OffsetsOf(const OffsetFetchRequest::Group& re
       answer.metadata = found->second->metadata;
     }
     if (require_stable &&
-        transactions_->HasPendingOffset(request.group_id, {std::string(topic), partition})) {
+        transactions_->HasPendingOffset({request.group_id, {std::string(topic), partition}})) {
       answer = {.index = partition, .error_code = ErrorCode::kUnstableOffsetCommit};
     }
     return answer;
@@ -365,6 +376,7 @@ ShareGroupDescribeResponse Groups::DescribeShared(const ShareGroupDescribeReques
 
 bool Groups::HasOffsets(const std::string& group) const {
   if (!engine_->offsets()->Committed(group).empty()) return true;
+  if (transactions_->GroupsWithPendingOffsets().contains(group)) return true;
   internal::MutexLock lock(&mutex_);
   return emptied_.contains(group);
 }
@@ -387,6 +399,7 @@ ListGroupsResponse Groups::List(const ListGroupsRequest& request) {
   std::set<std::string> others = engine_->memberships()->Groups();
   const std::set<std::string> active = others;
   for (std::string& name : engine_->offsets()->Groups()) others.insert(std::move(name));
+  others.merge(transactions_->GroupsWithPendingOffsets());
   consumer_groups_.AddNames(&others);
   {
     internal::MutexLock lock(&mutex_);
@@ -423,7 +436,14 @@ ErrorCode Groups::Forget(const std::string& group, bool* was_known) {
 }
 
 ErrorCode Groups::Delete(const std::string& group) {
-  return CodeOf(engine_->groups()->DeleteGroup(group));
+  const bool has_pending = transactions_->GroupsWithPendingOffsets().contains(group);
+  const auto is_of_group = [&group](const PendingKey& key, const PendingOffset& /*offset*/) {
+    return key.group == group;
+  };
+  return transactions_->Override(TransactionCoordinator::Fate::kDeleted, is_of_group, [&] {
+    const ErrorCode code = CodeOf(engine_->groups()->DeleteGroup(group));
+    return code == ErrorCode::kGroupIdNotFound && has_pending ? ErrorCode::kNone : code;
+  });
 }
 
 std::optional<std::set<std::string>> Groups::SubscriptionsOf(const std::string& group) const {
@@ -459,19 +479,24 @@ OffsetDeleteResponse Groups::DeleteOffsets(
   const bool has_readers =
       subscriptions.has_value() || engine_->memberships()->Groups().contains(group);
   const bool has_offsets = HasOffsets(group);
-  if (!has_readers && !has_offsets) {
-    response.error_code = ErrorCode::kGroupIdNotFound;
-  } else if (has_readers) {
-    internal::OffsetCommits unread = {group, {}};
+  const auto is_deleted = [&](const PendingKey& key, const PendingOffset& /*offset*/) {
+    return key.group == group && std::ranges::find(partitions, key.partition) != partitions.end();
+  };
+  const auto remove = [&] {
+    internal::OffsetCommits stored = {group, {}};
     for (const TopicPartition& partition : partitions) {
       const bool is_present =
           engine_->offsets()->Committed({group, partition.topic, partition.partition}).has_value();
-      if (is_present) unread.offsets.push_back({partition.topic, partition.partition});
+      if (is_present) stored.offsets.push_back({partition.topic, partition.partition});
     }
-    response.error_code = CodeOf(engine_->groups()->Delete(absl::MakeConstSpan(&unread, 1)));
-  } else {
-    response.error_code = CodeOf(engine_->groups()->Delete(group, partitions));
-  }
+    if (stored.offsets.empty()) return ErrorCode::kNone;
+    return CodeOf(has_readers ? engine_->groups()->Delete(absl::MakeConstSpan(&stored, 1))
+                              : engine_->groups()->Delete(group, partitions));
+  };
+  response.error_code =
+      has_readers || has_offsets
+          ? transactions_->Override(TransactionCoordinator::Fate::kDeleted, is_deleted, remove)
+          : ErrorCode::kGroupIdNotFound;
   if (has_offsets && engine_->offsets()->Committed(group).empty()) {
     internal::MutexLock lock(&mutex_);
     if (emptied_.size() < ConsumerGroups::kMaxGroups) emptied_.insert(group);

@@ -92,7 +92,12 @@ absl::Status TransactionCoordinator::Load() {
 void TransactionCoordinator::SetIds(const Ids& ids) {
   MutexLock lock(&mutex_);
   ids_.clear();
-  for (const auto& [name, id] : ids) (ids_[name] = std::make_shared<Entry>())->id = id;
+  with_offsets_.clear();
+  for (const auto& [name, id] : ids) {
+    const EntryPtr& entry = ids_[name] = std::make_shared<Entry>();
+    entry->id = id;
+    if (!id.offsets().empty()) with_offsets_[name] = entry;
+  }
 }
 
 void TransactionCoordinator::Reset() {
@@ -104,6 +109,7 @@ void TransactionCoordinator::Reset() {
       entry->id.ForgetContents();
       if (entry->id.is_open()) entry->open_at_reset = entry->id.producer();
     }
+    with_offsets_.clear();
   }
   for (const std::string& name : names) state_topic_.Remove(name).IgnoreError();
 }
@@ -117,24 +123,14 @@ bool TransactionCoordinator::SpansReset(const std::string& transactional_id,
 
 // --- ending a transaction
 
-int64_t TransactionCoordinator::CommittedMs(const std::string& group,
-                                            const TopicPartition& partition) const {
-  const auto committed =
-      engine_->offsets()->Committed({group, partition.topic, partition.partition});
-  return committed.has_value() ? committed->commit_ms : -1;
-}
-
 absl::Status TransactionCoordinator::StoreEnd(const std::string& transactional_id, Entry* entry) {
   TransactionalId id = Copy(*entry);
   std::vector<internal::OffsetCommits> commits;
-  if (id.commits()) {
-    commits = id.Offsets([this](const std::string& group, const TopicPartition& partition) {
-      return CommittedMs(group, partition);
-    });
-  }
+  if (id.commits()) commits = OffsetsToCommit(id);
   EVENTLOG_RETURN_IF_ERROR(StoreOutcome(transactional_id, commits, &id));
   MutexLock lock(&mutex_);
   entry->id = std::move(id);
+  with_offsets_.erase(transactional_id);
   return absl::OkStatus();
 }
 
@@ -173,6 +169,7 @@ ErrorCode TransactionCoordinator::Change(const std::string& transactional_id, Pe
     MutexLock lock(&mutex_);
     const ErrorCode code = change(&entry->id);
     if (code != ErrorCode::kNone) return code;
+    if (!entry->id.offsets().empty()) with_offsets_[transactional_id] = entry;
   }
   done = Finish(transactional_id, entry.get());
   if (done.ok() && kept != Persistence::kInMemory) {
@@ -301,42 +298,43 @@ ErrorCode TransactionCoordinator::CommitOffsets(const TxnOffsetCommitRequest& re
   const absl::Status good = engine_->groups()->Check(commits);
   if (!good.ok()) return CodeOf(good);
   const ErrorCode code =
-      Change(request.transactional_id, Persistence::kStored, [&](TransactionalId* id) {
-        const ErrorCode checked =
-            CodeOfTransaction(id->Check({request.producer_id, request.producer_epoch}));
-        if (checked != ErrorCode::kNone) return checked;
-        if (version < kCommitAdds && !id->Has(PartitionOfOffsets())) {
-          return version >= kCommitKnowsAbortable ? ErrorCode::kTransactionAbortable
-                                                  : ErrorCode::kInvalidTxnState;
-        }
-        TransactionalId more = *id;
-        more.Begin(now());
-        more.Add(PartitionOfOffsets());
-        more.AddOffsets(commits, [this](const std::string& group, const TopicPartition& partition) {
-          return CommittedMs(group, partition);
-        });
-        // Committing the transaction stores its state and its offsets in one atomic write, so
-        // together they must fit in max_write_bytes.
-        const int64_t most = engine_->options().max_write_bytes / 2;
-        if (std::ssize(more.Encode()) > most) return ErrorCode::kInvalidCommitOffsetSize;
-        *id = std::move(more);
-        return ErrorCode::kNone;
-      });
+      Change(request.transactional_id, Persistence::kStored,
+             [&](TransactionalId* id) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+               const ErrorCode checked =
+                   CodeOfTransaction(id->Check({request.producer_id, request.producer_epoch}));
+               if (checked != ErrorCode::kNone) return checked;
+               if (version < kCommitAdds && !id->Has(PartitionOfOffsets())) {
+                 return version >= kCommitKnowsAbortable ? ErrorCode::kTransactionAbortable
+                                                         : ErrorCode::kInvalidTxnState;
+               }
+               TransactionalId more = *id;
+               more.Begin(now());
+               more.Add(PartitionOfOffsets());
+               AddPending(commits, &more);
+               // Committing the transaction stores its state and its offsets in one atomic write,
+               // so together they must fit in max_write_bytes.
+               const int64_t most = engine_->options().max_write_bytes / 2;
+               if (std::ssize(more.Encode()) > most) return ErrorCode::kInvalidCommitOffsetSize;
+               *id = std::move(more);
+               return ErrorCode::kNone;
+             });
   return code == ErrorCode::kProducerFenced ? ErrorCode::kInvalidProducerEpoch : code;
 }
 
 EndTxnResponse TransactionCoordinator::End(const EndTxnRequest& request, int16_t version) {
   EndTxnResponse response;
-  const ErrorCode code =
-      Change(request.transactional_id, Persistence::kInMemory, [&](TransactionalId* id) {
-        const ErrorCode ended = CodeOfTransaction(
-            id->End({request.producer_id, request.producer_epoch}, request.committed,
-                    version >= kEndRaisesEpoch, now(), new_id()));
-        if (ended != ErrorCode::kNone) return ended;
-        response.producer_id = id->producer().producer_id;
-        response.producer_epoch = id->producer().producer_epoch;
-        return ErrorCode::kNone;
-      });
+  const auto end = [&]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    return Change(request.transactional_id, Persistence::kInMemory, [&](TransactionalId* id) {
+      const ErrorCode ended = CodeOfTransaction(
+          id->End({request.producer_id, request.producer_epoch}, request.committed,
+                  version >= kEndRaisesEpoch, now(), new_id()));
+      if (ended != ErrorCode::kNone) return ended;
+      response.producer_id = id->producer().producer_id;
+      response.producer_epoch = id->producer().producer_epoch;
+      return ErrorCode::kNone;
+    });
+  };
+  const ErrorCode code = request.committed ? OverrideEarlier(request.transactional_id, end) : end();
   response.error_code = CodeFor(version, kKnowsFenced, code);
   return response;
 }
@@ -394,16 +392,6 @@ ErrorCode TransactionCoordinator::Admit(const std::string& transactional_id,
   id->Begin(now());
   id->Add(partition);
   return ErrorCode::kNone;
-}
-
-bool TransactionCoordinator::HasPendingOffset(const std::string& group,
-                                              const TopicPartition& partition) const {
-  // The state is not loaded yet, so assume that an offset is pending.
-  if (!has_ids_.load()) return true;
-  MutexLock lock(&mutex_);
-  return std::any_of(ids_.begin(), ids_.end(), [&](const auto& entry) {
-    return entry.second->id.HasOffset(group, partition);
-  });
 }
 
 // --- expiry

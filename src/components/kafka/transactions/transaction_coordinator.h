@@ -10,7 +10,9 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -26,12 +28,14 @@
 
 namespace eventlog::inline v1::kafka {
 
+using internal::PendingKey;
+using internal::PendingOffset;
 using internal::TransactionalId;
 
 // The first Produce version in which each transaction has its own epoch (KIP-890).
 inline constexpr int16_t kProduceAdds = 12;
 
-// Thread-safe. All functions may block on disk I/O, except Admit and HasPendingOffset.
+// Thread-safe. All functions may block on disk I/O, except Admit and the const ones.
 class TransactionCoordinator : private internal::TransactionLog {
  public:
   // Suspends the engine's TransactionExpiry for the lifetime of this object.
@@ -72,8 +76,8 @@ class TransactionCoordinator : private internal::TransactionLog {
   ErrorCode CommitOffsets(const TxnOffsetCommitRequest& request, int16_t version,
                           const internal::OffsetCommits& commits) EVENTLOG_LOCKS(load_mutex_)
       EVENTLOG_LOCKS(mutex_);
-  EndTxnResponse End(const EndTxnRequest& request, int16_t version) EVENTLOG_LOCKS(load_mutex_)
-      EVENTLOG_LOCKS(mutex_);
+  EndTxnResponse End(const EndTxnRequest& request, int16_t version) EVENTLOG_LOCKS(override_mutex_)
+      EVENTLOG_LOCKS(load_mutex_) EVENTLOG_LOCKS(mutex_);
   // Lets an administrator end a hanging transaction.
   WriteTxnMarkersResponse WriteMarkers(const WriteTxnMarkersRequest& request);
   DescribeTransactionsResponse Describe(const DescribeTransactionsRequest& request)
@@ -86,8 +90,18 @@ class TransactionCoordinator : private internal::TransactionLog {
   // transaction.
   ErrorCode Admit(const std::string& transactional_id, const internal::WriterIdentity& producer,
                   const TopicPartition& partition, int16_t version);
-  // Whether an open transaction may commit an offset for this group and partition.
-  bool HasPendingOffset(const std::string& group, const TopicPartition& partition) const;
+
+  // --- pending offsets; defined in pending_offsets.cc
+  // Whether an open transaction has an offset for this group and partition.
+  bool HasPendingOffset(const PendingKey& key) const;
+  std::set<std::string> GroupsWithPendingOffsets() const;
+  enum class Fate { kSuperseded, kDeleted };
+  using Matches = absl::FunctionRef<bool(const PendingKey&, const PendingOffset&)>;
+  // Calls `write`, which commits or deletes offsets. If it succeeds, no transaction other than
+  // `except` commits its matching offsets.
+  ErrorCode Override(Fate fate, Matches matches, absl::FunctionRef<ErrorCode()> write,
+                     std::string_view except = {}) EVENTLOG_LOCKS(override_mutex_)
+      EVENTLOG_LOCKS(load_mutex_) EVENTLOG_LOCKS(mutex_);
 
  private:
   struct Entry {
@@ -135,7 +149,16 @@ class TransactionCoordinator : private internal::TransactionLog {
     return entry.id;
   }
   // Returns the time of the group's last commit for the partition; negative if there is none.
-  int64_t CommittedMs(const std::string& group, const TopicPartition& partition) const;
+  int64_t CommittedMs(const PendingKey& key) const;
+  // Whether the topic for which the offset was added still exists.
+  bool HasTopic(const PendingKey& key, const PendingOffset& offset) const;
+  void AddPending(const internal::OffsetCommits& commits, TransactionalId* id) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  std::vector<internal::OffsetCommits> OffsetsToCommit(const TransactionalId& id) const;
+  // Calls `commit`, whose offsets supersede those that other transactions have added before.
+  ErrorCode OverrideEarlier(const std::string& transactional_id,
+                            absl::FunctionRef<ErrorCode()> commit) EVENTLOG_LOCKS(override_mutex_)
+      EVENTLOG_LOCKS(load_mutex_) EVENTLOG_LOCKS(mutex_);
   internal::LogMoment now() const { return engine_->log_time().Now(); }
   // Returns the generator of new producer ids.
   auto new_id() const {
@@ -145,12 +168,15 @@ class TransactionCoordinator : private internal::TransactionLog {
   internal::Engine* const engine_;
   Producers* const producers_;
   StateTopic state_topic_;
+  internal::Mutex override_mutex_;  // acquired first, by whoever holds several change_mutexes
   internal::Mutex load_mutex_;
   std::atomic<bool> is_loaded_;
   std::atomic<bool> has_ids_;  // the transactional ids are loaded, but markers may still be missing
   // Acquired after load_mutex_, Entry::change_mutex and the locks of Producers.
   mutable internal::Mutex mutex_;
   std::map<std::string, EntryPtr> ids_ ABSL_GUARDED_BY(mutex_);
+  // The ids whose current transaction has added offsets.
+  std::map<std::string, EntryPtr> with_offsets_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace eventlog::inline v1::kafka
