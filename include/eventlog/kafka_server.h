@@ -74,6 +74,9 @@ struct KafkaServerOptions {
   // TLS or a login. Required for such an address on systems other than Linux. Default false: only
   // this process's user, the owner of the log's directory and root can connect.
   bool allow_local_users = false;
+  // The size at which a log in memory rejects more records from clients, with POLICY_VIOLATION or
+  // the HTTP status 503. Default 1 GiB; at least 1.
+  int64_t max_memory_bytes = int64_t{1} << 30;
 };
 
 // Serves a log over the Kafka protocol until the server or the log is closed. On the same port, GET

@@ -19,6 +19,7 @@ absl::StatusOr<int> ServeWithFlags(const ServeCommand& command, Output* output) 
       {"certificate_file", "--tls-certificate"},
       {"console_url", "--console-url"},
       {"insecure_plaintext", "--insecure-plaintext"},
+      {"max_memory_bytes", "--max-memory"},
       {"num_partitions", "--num-partitions"},
       {"private_key_file", "--tls-key"},
       {"tls", "--tls-certificate"}};
@@ -121,6 +122,10 @@ void AddServe(CLI::App* app, std::vector<std::string> words, Action* action) {
   sub->add_option("--brokers", command.brokers,
                   "With --memory: number of brokers that clients see (default: 1)")
       ->type_name("N");
+  sub->add_option("--max-memory", command.max_memory_bytes,
+                  "With --memory: size at which the log rejects more records (default: 1GiB)")
+      ->transform(CLI::AsSizeValue(/*kb_is_1000=*/true).description(""))
+      ->type_name("SIZE");
   sub->add_option("--num-partitions", command.num_partitions,
                   "Partition count of automatically created topics (default: 1)")
       ->type_name("N");

@@ -344,6 +344,7 @@ struct ServeCommand {
   bool allow_local_users = false;
   int32_t num_partitions = 1;
   bool no_auto_create_topics = false;
+  int64_t max_memory_bytes = int64_t{1} << 30;
   int32_t brokers = 1;          // with `memory`: number of brokers that clients see
   std::string users_file = {};  // one "name:password" per line
   std::vector<std::string> super_users = {};

@@ -6,12 +6,8 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdlib>
 #include <cstring>
-#include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <map>
 #include <sstream>
 #include <string>
@@ -36,7 +32,7 @@
 #include "eventlog/testing/test_broker.h"
 #include "fmt/format.h"
 #include "kafka/topics/topic_texts.h"
-#include "text/text_decoder.h"
+#include "text/small_file.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
@@ -51,16 +47,8 @@ using Variables = std::map<std::string, std::string>;
 
 // Returns the non-empty lines of a file.
 absl::StatusOr<std::vector<std::string>> ReadLines(const std::string& file) {
-  std::ifstream input(file, std::ios::binary);
-  int error = input ? 0 : errno;
-  if (std::error_code ignored; std::filesystem::is_directory(file, ignored)) error = EISDIR;
-  if (error != 0) {
-    return absl::NotFoundError(
-        fmt::format("cannot read {}: {}", file, std::generic_category().message(error)));
-  }
-  std::string text(std::istreambuf_iterator<char>(input), {});
-  EVENTLOG_RETURN_IF_ERROR(text::TextDecoder().Decode(/*all=*/true, 0, &text));
-  std::istringstream stream(text);
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string contents, text::ReadSmallFile(file));
+  std::istringstream stream(contents);
   std::vector<std::string> lines;
   for (std::string line; std::getline(stream, line);) {
     if (line.ends_with('\r')) line.pop_back();
@@ -269,7 +257,8 @@ absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output) {
                                 .http_topics = http_topics,
                                 .console_url = command.console_url,
                                 .auto_create_topics = !command.no_auto_create_topics,
-                                .allow_local_users = command.allow_local_users};
+                                .allow_local_users = command.allow_local_users,
+                                .max_memory_bytes = command.max_memory_bytes};
   EVENTLOG_RETURN_IF_ERROR(SetListeners(command, &options));
   EVENTLOG_ASSIGN_OR_RETURN(const auto topics, kafka::ParseTopics(command.topics));
   StopOnSignals();

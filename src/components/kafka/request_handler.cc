@@ -84,7 +84,8 @@ RequestHandler::RequestHandler(std::shared_ptr<internal::Engine> engine, net::Lo
       placeholder_topics_(engine_.get(), &topics_),
       admin_(engine_.get(), &topics_, &placeholder_topics_, options.num_partitions),
       transactions_(engine_.get(), &producers_),
-      records_(engine_.get(), &topics_, &producers_, &transactions_),
+      memory_limit_(engine_.get(), options.max_memory_bytes),
+      records_(engine_.get(), &topics_, &producers_, &transactions_, &memory_limit_),
       produce_commits_(engine_.get(), loop),
       fetches_(engine_.get(), &topics_, loop, std::move(records_ready)),
       groups_(engine_.get(), &topics_, &configs_, &acls_, &transactions_, loop),
@@ -101,6 +102,7 @@ RequestHandler::RequestHandler(std::shared_ptr<internal::Engine> engine, net::Lo
   // Run the first check immediately, because it also writes the transaction markers that are
   // missing after a restart.
   ScheduleExpiry(absl::ZeroDuration());
+  ScheduleProducerExpiry();
 }
 
 absl::Status RequestHandler::Secure(const KafkaSecurityOptions& options) {
@@ -117,6 +119,7 @@ void RequestHandler::Clear() {
   drain_.End();
   rejoins_.Clear();
   rejoin_check_.reset();
+  producer_expiry_.reset();
   AbandonRequests();
 }
 
@@ -470,6 +473,7 @@ void RequestHandler::Expire() {
   groups_.Tick();
   share_sessions_.Tick();
   transactions_.Expire();
+  producers_.Expire(engine_->log_time().Now());
 }
 
 void RequestHandler::EvictMembers() {
@@ -607,6 +611,14 @@ void RequestHandler::ScheduleExpiry(absl::Duration delay) {
   });
 }
 
+void RequestHandler::ScheduleProducerExpiry() {
+  constexpr absl::Duration kInterval = absl::Minutes(10);  // as in Kafka
+  producer_expiry_ = loop_->After(kInterval, [this] {
+    loop_->RunBlocking([this] { producers_.Expire(engine_->log_time().Now()); });
+    ScheduleProducerExpiry();
+  });
+}
+
 void RequestHandler::AddPartitionsToTransaction(Exchange exchange) {
   AddPartitionsToTxnRequest request;
   if (!exchange.Read(&request)) return;
@@ -627,8 +639,13 @@ void RequestHandler::FetchOffsets(Exchange exchange) {
   OffsetFetchResponse response = groups_.FetchOffsets(request, exchange.version());
   // Old versions have one group, and new ones a list.
   live_members_.AddStartOffsets(request.group_id, exchange.client(), &response.topics);
-  for (auto& group : response.groups) {
+  for (std::size_t i = 0; i < response.groups.size(); ++i) {
+    OffsetFetchResponse::Group& group = response.groups[i];
     live_members_.AddStartOffsets(group.group_id, exchange.client(), &group.topics);
+    // Java consumers throw on this error, so spare the members that a reset has removed.
+    const bool is_stale = live_members_.CountStale(group.group_id) > 0;
+    const ErrorCode checked = is_stale ? ErrorCode::kNone : groups_.CheckFetch(request.groups[i]);
+    if (checked != ErrorCode::kNone) group = {group.group_id, {}, checked};
   }
   exchange.Answer(std::move(response));
 }

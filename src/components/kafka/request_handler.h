@@ -57,6 +57,7 @@ class RequestHandler {
   Groups* groups() { return &groups_; }
   const LiveMembers& live_members() const { return live_members_; }
   PlaceholderTopics* placeholder_topics() { return &placeholder_topics_; }
+  MemoryLimit* memory_limit() { return &memory_limit_; }
   Drain* drain() { return &drain_; }
   // Verifies a password asynchronously, and calls `then` with the result.
   void CheckPassword(const std::string& user, const std::string& password,
@@ -68,7 +69,8 @@ class RequestHandler {
     drain_.Disconnect(connection);
     rejoins_.Disconnect(connection);
   }
-  // Expires group members, acquisition locks and transactions after a test has advanced the clock.
+  // Expires group members, acquisition locks, transactions and producers after a test has advanced
+  // the clock.
   void Expire();
   // The steps of a test broker's reset. The caller holds a Call. EvictMembers empties all groups
   // and clears the faults. Reset also deletes all topics, offsets and recorded requests. Resume
@@ -129,6 +131,7 @@ class RequestHandler {
   // Schedules the periodic check for expired transactions, which repeats as long as any
   // transactional ids exist.
   void ScheduleExpiry(absl::Duration delay);
+  void ScheduleProducerExpiry();
   // Reloads the users and ACLs if another replica has changed them.
   void Refresh();
   // Calls ServeInTest, as soon as a test broker's reset allows it.
@@ -159,6 +162,7 @@ class RequestHandler {
   Timers delayed_;       // responses that a fault delays
   Timers empty_fetches_;  // responses to stale members, which a reset does not abandon
   std::unique_ptr<net::Loop::Planned> expiry_;  // transaction expiry timer
+  std::unique_ptr<net::Loop::Planned> producer_expiry_;
   std::unique_ptr<net::Loop::Planned> rejoin_check_;
   TopicFinder topics_;
   Metadata metadata_;
@@ -168,6 +172,7 @@ class RequestHandler {
   TopicAdmin admin_;
   Producers producers_;
   TransactionCoordinator transactions_;
+  MemoryLimit memory_limit_;
   Records records_;
   ProduceCommits produce_commits_;
   Fetches fetches_;

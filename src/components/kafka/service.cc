@@ -12,6 +12,7 @@
 #include "kafka/control/control_routes.h"
 #include "kafka/fixtures/record_routes.h"
 #include "kafka/http/events.h"
+#include "kafka/http/json.h"
 #include "kafka/http/metrics.h"
 #include "kafka/registry/registry_routes.h"
 #include "net/address.h"
@@ -21,7 +22,8 @@ namespace {
 
 // Maximum size of a request, as in Kafka.
 constexpr std::size_t kMaxFrameBytes = std::size_t{100} << 20;
-constexpr std::size_t kMaxMemoryBytes = std::size_t{256} << 20;
+// With the 64 MiB that Records allows for decompressed batches, requests use 256 MiB.
+constexpr std::size_t kMaxMemoryBytes = std::size_t{192} << 20;
 constexpr absl::Duration kMaxIdle = absl::Minutes(10);  // idle connection timeout, as in Kafka
 constexpr absl::Duration kMaxLogin = absl::Seconds(10);
 
@@ -36,6 +38,19 @@ absl::StatusOr<std::vector<net::Address>> AddressesOf(const KafkaServerOptions& 
         addresses.back(), options.tls, options.insecure_plaintext, "read and write the log"));
   }
   return addresses;
+}
+
+// Makes the routes that store their body fail while a memory log is at its limit.
+std::vector<net::HttpRoute> WithLimit(std::vector<net::HttpRoute> routes, MemoryLimit* limit) {
+  for (net::HttpRoute& route : routes) {
+    if (route.method != "POST") continue;
+    route.handler = [limit, store = std::move(route.handler)](net::HttpRequest request,
+                                                              net::HttpReply reply) {
+      const absl::Status fits = limit->Admit(std::ssize(request.body));
+      fits.ok() ? store(std::move(request), std::move(reply)) : reply(Refuse(fits));
+    };
+  }
+  return routes;
 }
 
 // Fails the first request of a connection, so that the client's log shows a reason.
@@ -84,6 +99,9 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
     return internal::MakeError(ErrorReason::kInvalidOption,
                                "num_partitions is " + std::to_string(options.num_partitions) +
                                    "; it must be 1 to " + std::to_string(internal::kMaxPartitions));
+  }
+  if (options.max_memory_bytes < 1) {
+    return internal::MakeError(ErrorReason::kInvalidOption, "max_memory_bytes must be positive");
   }
   for (const auto& [name, token] : options.http_topics) {
     EVENTLOG_RETURN_IF_ERROR(internal::CheckUserTopicName(name));
@@ -188,13 +206,16 @@ std::vector<net::HttpRoute> Service::Routes(const KafkaServerOptions& options) {
   const auto add = [&routes](std::vector<net::HttpRoute> more) {
     std::move(more.begin(), more.end(), std::back_inserter(routes));
   };
-  add(EventRoutes(options.http_topics, engine_, num_partitions_, handler_.acls(), &loop_));
+  add(WithLimit(EventRoutes(options.http_topics, engine_, num_partitions_, handler_.acls(), &loop_),
+                handler_.memory_limit()));
   if (console_ != nullptr) add(console_->Routes());
   if (faults_ != nullptr) {
     add(ControlRoutes({&loop_, engine_, faults_.get(), &brokers_, handler_.groups(),
                        &handler_.live_members(), &resetter_,
                        [this](absl::Duration by) { AdvanceNow(by); }}));
-    add(RecordRoutes(&loop_, engine_, num_partitions_, &schemas_, handler_.placeholder_topics()));
+    add(WithLimit(
+        RecordRoutes(&loop_, engine_, num_partitions_, &schemas_, handler_.placeholder_topics()),
+        handler_.memory_limit()));
     add(RegistryRoutes(&schemas_));
   }
   return routes;

@@ -85,7 +85,7 @@ class ListenSocket : public std::enable_shared_from_this<ListenSocket> {
     return internal::MakeError(
         ErrorReason::kInvalidOption,
         fmt::format("cannot tell which user connects to port {} ({}): set the option "
-                    "allow_local_users to admit every user of this machine",
+                    "allow_local_users (--allow-local-users) to admit every user of this machine",
                     local.port(), internal::ToStd(found.message())));
   }
   void Wait() {

@@ -10,6 +10,7 @@
 #include "fmt/format.h"
 #include "pipeline/kinds.h"
 #include "pipeline/settings.h"
+#include "text/small_file.h"
 
 namespace eventlog::inline v1::pipeline {
 namespace {
@@ -108,12 +109,11 @@ void ReadTls(Settings* settings, TlsOptions* tls) {
 }
 
 absl::StatusOr<Pipeline> ReadPipeline(const std::string& file) {
-  const toml::parse_result parsed = toml::parse_file(file);
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string contents, text::ReadSmallFile(file));
+  const toml::parse_result parsed = toml::parse(contents);
   if (!parsed) {
     const toml::parse_error& error = parsed.error();
     const std::string why(error.description());
-    if (error.source().begin.line == 0)
-      return absl::NotFoundError(fmt::format("{}: {}", file, why));
     return absl::InvalidArgumentError(
         fmt::format("{}: line {}: {}", file, error.source().begin.line, why));
   }

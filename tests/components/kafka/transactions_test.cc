@@ -1,4 +1,5 @@
 // Kafka transactions: what they write, what consumers see, and what survives a restart.
+#include <algorithm>
 #include <atomic>
 #include <filesystem>
 #include <string>
@@ -10,6 +11,7 @@
 #include "components/kafka/requests.h"
 #include "components/kafka/share_client.h"
 #include "components/kafka/transactional_producer.h"
+#include "engine/transactions/transactional_id.h"
 #include "eventlog/kafka_server.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/manual_clock.h"
@@ -19,6 +21,8 @@
 #include "kafka/protocol/transaction_messages.h"
 #include "support/catch.h"
 #include "support/eventually.h"
+#include "support/log_files.h"
+#include "support/paths.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::kafka {
@@ -204,6 +208,76 @@ TEST_CASE("a transaction's offsets are committed only if the transaction commits
     CHECK(CommittedOffset(producer.client(), true, &code) == (commits ? 7 : -1));
     CHECK(code == ErrorCode::kNone);
   }
+}
+
+TEST_CASE("of overlapping transactions, the offset that was sent last wins, also after a restart",
+          "[kafka][not-leader]") {
+  const test::TempDir directory;
+  std::vector<int> order = {0, 1, 2};
+  for (int i = GENERATE(range(0, 6)); i > 0; --i) std::next_permutation(order.begin(), order.end());
+  const int aborted = GENERATE(-1, 2);
+  std::vector<internal::WriterIdentity> producers;
+  int64_t expected = -1;
+  for (int step = -1; step < 3; ++step) {
+    Log log = *Log::Open({.directory = directory.path()});
+    REQUIRE(log.OpenTopic("t").ok());
+    const KafkaServer server = *KafkaServer::Start(log);
+    for (int i = 0; step < 0 && i < 3; ++i) {
+      TransactionalProducer producer(server.address(), std::to_string(i));
+      REQUIRE(producer.SendOffset("g", "t", i) == ErrorCode::kNone);
+      producers.push_back(producer.producer());
+    }
+    if (step < 0) continue;
+    const int i = order[static_cast<std::size_t>(step)];
+    const auto [id, epoch] = producers[static_cast<std::size_t>(i)];
+    Client client(server.address());
+    const EndTxnRequest end = {std::to_string(i), id, epoch, i != aborted};
+    REQUIRE(client.Call<EndTxnResponse>(end, kEndTxnVersion).error_code == ErrorCode::kNone);
+    if (i != aborted) expected = std::max<int64_t>(expected, i);
+    ErrorCode code = ErrorCode::kNone;
+    CAPTURE(order, aborted, step);
+    CHECK(CommittedOffset(&client, false, &code) == expected);
+  }
+}
+
+TEST_CASE("a pending offset is dropped with its topic, group or offset", "[kafka][not-leader]") {
+  Log log = *Log::Open({.memory = true});
+  REQUIRE(log.CreateTopic("t").ok());
+  const KafkaServer server = *KafkaServer::Start(log);
+  TransactionalProducer producer(server.address(), "p");
+  Client* const client = producer.client();
+  REQUIRE(producer.SendOffset("g", "t", 7) == ErrorCode::kNone);
+  SECTION("topic") {
+    REQUIRE(log.DeleteTopic("t").ok());
+    REQUIRE(log.CreateTopic("t").ok());
+  }
+  SECTION("group") {
+    const auto deleted = client->Call<DeleteGroupsResponse>(DeleteGroupsRequest{{"g"}}, 2);
+    CHECK(deleted.results.at(0).error_code == ErrorCode::kNone);
+  }
+  SECTION("offset") {
+    const OffsetDeleteRequest request = {"g", {{"t", {{0}}}}};
+    CHECK(client->Call<OffsetDeleteResponse>(request, 0).error_code == ErrorCode::kNone);
+  }
+  ErrorCode code = ErrorCode::kNone;
+  CommittedOffset(client, true, &code);
+  CHECK(code == ErrorCode::kNone);
+  CHECK(producer.End(/*commits=*/true) == ErrorCode::kNone);
+  CHECK(CommittedOffset(client, true, &code) == -1);
+}
+
+TEST_CASE("the stored state of a transactional ID is read in versions 2 and 3", "[kafka][once]") {
+  const int version = GENERATE(2, 3);
+  const std::string stored = test::ReadFileText(
+      test::SourcePath("tests/support/golden/transactional_ids/v" + std::to_string(version)));
+  const internal::TransactionalId id = *internal::TransactionalId::Decode(stored);
+  CHECK(id.is_open());
+  const internal::PendingOffset& offset = id.offsets().at({"g", {"t", 1}});
+  CHECK(offset.offset == 5);
+  CHECK(offset.metadata == "m");
+  CHECK(offset.topic_id == (version == 3 ? 2 : -1));
+  CHECK(offset.rank == (version == 3 ? 1 : 0));
+  CHECK((id.Encode() == stored) == (version == 3));
 }
 
 TEST_CASE("a transaction commits its offsets even after the clock was set back",

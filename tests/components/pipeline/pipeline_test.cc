@@ -93,6 +93,7 @@ TEST_CASE("errors in a pipeline file are reported with their line numbers", "[pi
                      "[b]\nfrom = 'http'\ntopics = ['t']\ntoken_file = 'c'\n"),
              Contains("line 7, [b]: 'token_file' conflicts with an earlier table"));
   CHECK(absl::IsNotFound(ReadPipeline("/nowhere/pipeline.toml").status()));
+  CHECK_THAT(ErrorIn(std::string((1 << 20) + 1, '\n')), Contains("exceeds the limit of 1 MiB"));
 }
 
 TEST_CASE("only the first error is reported for each setting in a pipeline file", "[pipeline]") {

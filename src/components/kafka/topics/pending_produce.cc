@@ -7,11 +7,23 @@
 
 namespace eventlog::inline v1::kafka {
 
-void PendingProduce::Add(std::shared_ptr<internal::TopicState> topic, internal::Appended appended) {
+void PendingProduce::Add(std::shared_ptr<internal::TopicState> topic, internal::Appended appended,
+                         int64_t decompressed_bytes) {
   const auto& partitions = response_.topics.back().partitions;
   internal::PendingAppend append = {topic->partition(partitions.back().index), std::move(appended)};
   batches_.push_back(
       {response_.topics.size() - 1, partitions.size() - 1, std::move(topic), std::move(append)});
+  if (decompressed_bytes == 0) return;
+  *decompressed_ += decompressed_bytes;
+  batches_.back().counted = {
+      nullptr, [all = decompressed_, decompressed_bytes](void*) { *all -= decompressed_bytes; }};
+}
+
+void PendingProduce::Await() {
+  std::vector<internal::PendingAppend> appends;
+  Collect(&appends);
+  Finish(IsAcknowledged() ? absl::OkStatus()
+                          : internal::AwaitResolved(engine_->journal(), appends));
 }
 
 bool PendingProduce::IsAcknowledged() const {

@@ -20,6 +20,9 @@ namespace {
 
 using internal::TopicState;
 
+// A partition keeps the decompressed records of a batch until it is acknowledged.
+constexpr int64_t kMaxDecompressedBytes = 64 << 20;
+
 constexpr int64_t kLatest = -1;
 constexpr int64_t kEarliest = -2;
 constexpr int64_t kMaxTimestamp = -3;
@@ -182,7 +185,7 @@ absl::Status LookUp(internal::Partition* partition, int64_t wanted, int64_t end,
 
 PendingProduce Records::Produce(const ProduceRequest& request, int16_t version,
                                 const std::shared_ptr<const void>& pin) {
-  PendingProduce pending(engine_);
+  PendingProduce pending(engine_, decompressed_);
   ProduceResponse& response = pending.response();
   const bool good_acks = request.acks >= -1 && request.acks <= 1;
   for (const auto& topic : request.topics) {
@@ -195,10 +198,12 @@ PendingProduce Records::Produce(const ProduceRequest& request, int16_t version,
     }
     for (const auto& partition : topic.partitions) {
       internal::Appended appended;
-      answers.partitions.push_back(
-          ProduceTo(found, partition, {request.transactional_id, version, pin}, &appended));
+      int64_t copied_bytes = 0;
+      answers.partitions.push_back(ProduceTo(
+          found, partition, {request.transactional_id, version, pin}, &appended, &copied_bytes));
       if (answers.partitions.back().error_code != ErrorCode::kNone) continue;
-      pending.Add(found.topic, std::move(appended));
+      pending.Add(found.topic, std::move(appended), copied_bytes);
+      if (copied_bytes > 0 && *decompressed_ > kMaxDecompressedBytes) pending.Await();
     }
   }
   return pending;
@@ -227,7 +232,8 @@ void Records::NoteRefused(const ProduceRequest& request) {
 
 ProduceResponse::Partition Records::ProduceTo(const TopicFinder::Found& found,
                                               const ProduceRequest::Partition& partition,
-                                              const Sender& sender, internal::Appended* appended) {
+                                              const Sender& sender, internal::Appended* appended,
+                                              int64_t* copied_bytes) {
   ProduceResponse::Partition answer;
   answer.index = partition.index;
   answer.error_code = found.error_code;
@@ -256,6 +262,9 @@ ProduceResponse::Partition Records::ProduceTo(const TopicFinder::Found& found,
     answer.record_errors = std::move(refusal.records);
     return refuse(code, refusal.why);
   }
+  if (batch.pin != sender.pin || !batch.uncompressed.empty()) {
+    *copied_bytes = std::ssize(batch.records);
+  }
   const bool is_transactional = (batch.header.attributes & internal::kTransactional) != 0;
   if (is_transactional && !sender.transactional_id.has_value()) {
     return refuse(ErrorCode::kTransactionalIdAuthorizationFailed,
@@ -273,6 +282,11 @@ ProduceResponse::Partition Records::ProduceTo(const TopicFinder::Found& found,
               transactions_->Admit(*sender.transactional_id, batch.header.writer,
                                    {*found.topic->name(), partition.index}, sender.version);
           if (admitted != ErrorCode::kNone) return {admitted};
+        }
+        // The error of a full disk would make the client retry until it reports a timeout.
+        if (const absl::Status fits = memory_limit_->Admit(std::ssize(batch.body)); !fits.ok()) {
+          failed = std::string(fits.message());
+          return {ErrorCode::kPolicyViolation};
         }
         auto begun = BeginAppend(found.topic.get(), partition.index, batch, after);
         if (begun.ok()) return {ErrorCode::kNone, *std::move(begun)};

@@ -9,6 +9,7 @@
 #include "kafka/protocol/cluster_messages.h"
 #include "kafka/protocol/data_messages.h"
 #include "kafka/request/topic_finder.h"
+#include "kafka/topics/memory_limit.h"
 #include "kafka/topics/pending_produce.h"
 #include "kafka/transactions/producers.h"
 #include "kafka/transactions/transaction_coordinator.h"
@@ -19,11 +20,16 @@ namespace eventlog::inline v1::kafka {
 class Records {
  public:
   Records(internal::Engine* engine, TopicFinder* topics, Producers* producers,
-          TransactionCoordinator* transactions)
-      : engine_(engine), topics_(topics), producers_(producers), transactions_(transactions) {}
+          TransactionCoordinator* transactions, MemoryLimit* memory_limit)
+      : engine_(engine),
+        topics_(topics),
+        producers_(producers),
+        transactions_(transactions),
+        memory_limit_(memory_limit) {}
 
-  // Appends the request's batches, without waiting for the journal. `pin` keeps alive the bytes
-  // that the request points into. The caller must hold a Call.
+  // Appends the request's batches, without waiting for the journal unless pending batches hold
+  // too much memory. `pin` keeps alive the bytes that the request points into. The caller must hold
+  // a Call.
   PendingProduce Produce(const ProduceRequest& request, int16_t version,
                          const std::shared_ptr<const void>& pin);
   // Records that the request was rejected before it reached Produce. The producer's later in-flight
@@ -42,15 +48,19 @@ class Records {
     int16_t version = 0;
     const std::shared_ptr<const void>& pin;
   };
-  // Sets `*appended` unless the result is an error.
+  // Sets `*appended` unless the result is an error, and `*copied_bytes` to the size of the batch's
+  // records if they are not part of the request.
   ProduceResponse::Partition ProduceTo(const TopicFinder::Found& found,
                                        const ProduceRequest::Partition& partition,
-                                       const Sender& sender, internal::Appended* appended);
+                                       const Sender& sender, internal::Appended* appended,
+                                       int64_t* copied_bytes);
 
   internal::Engine* const engine_;
   TopicFinder* const topics_;
   Producers* const producers_;
   TransactionCoordinator* const transactions_;
+  MemoryLimit* const memory_limit_;
+  const PendingProduce::Decompressed decompressed_ = std::make_shared<std::atomic<int64_t>>(0);
 };
 
 }  // namespace eventlog::inline v1::kafka

@@ -1,8 +1,13 @@
 #include "kafka/transactions/producers.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <string>
 #include <vector>
+
+#ifdef __GLIBC__
+#include <malloc.h>
+#endif
 
 #include "base/error.h"
 #include "engine/call.h"
@@ -18,8 +23,12 @@ constexpr std::size_t kMaxSent = 5;
 // With more producers than this in a partition, the state is reloaded from the last kRecentBytes,
 // which cannot contain that many.
 constexpr std::size_t kMaxProducers = 200'000;
-// How many bytes at the end of a partition are always scanned to rebuild the producer state.
+// How many bytes at the end of a partition are scanned to rebuild the producer state, unless their
+// producers have expired. The last kNewestBytes are scanned even then, because their timestamps may
+// have been set by the application.
 constexpr int64_t kRecentBytes = 16 << 20;
+constexpr int64_t kNewestBytes = 64 << 10;
+constexpr int64_t kExpiryMs = 86'400'000;  // Kafka's producer.id.expiration.ms
 // How far back the original of a retried batch is searched for. It limits the cost of producers
 // whose timestamps lie in the past.
 constexpr int64_t kMaxOlderBytes = 1 << 30;
@@ -45,8 +54,7 @@ bool IsRetriable(ErrorCode code) {
 // to the partition, even if its batches are older than the range that Load scans.
 bool HasOpenTransaction(const internal::Partition& partition,
                         const internal::WriterIdentity& writer) {
-  const internal::PartitionTransactions state = partition.transactions().state();
-  return std::any_of(state.open.begin(), state.open.end(), [&writer](const auto& open) {
+  return std::ranges::any_of(partition.transactions().open(), [&writer](const auto& open) {
     return open.producer_id == writer.producer_id;
   });
 }
@@ -69,10 +77,10 @@ void Producers::Note(const internal::BatchHeader& batch, internal::Appended appe
   producer->epoch = batch.writer.producer_epoch;
   producer->last_timestamp_ms = batch.max_timestamp_ms;
   producer->next_sequence = Plus(LastSequence(batch), 1);
-  std::deque<Sent>& sent = producer->sent;
+  std::vector<Sent>& sent = producer->sent;
   sent.push_back({batch.base_sequence, LastSequence(batch), std::move(appended)});
   while (sent.size() > kMaxSent && sent.front().appended.end_offset <= high_watermark) {
-    sent.pop_front();
+    sent.erase(sent.begin());
   }
 }
 
@@ -152,9 +160,38 @@ void Producers::PartitionProducers::LoadOnce(const internal::TopicState& of, int
   // If this fails, the log is poisoned, and the state is loaded again after Reopen.
   if (loaded_epoch == epoch) AwaitPendingAppends(of.engine()->journal(), partition).IgnoreError();
   producers.clear();
-  loaded_from = OffsetBeforeEnd(partition.get(), kRecentBytes);
+  const int64_t expired_ms = of.engine()->log_time().Now().wall_ms - kExpiryMs;
+  loaded_from = std::max(OffsetBeforeEnd(partition.get(), kRecentBytes),
+                         std::min(partition->OffsetForTimestamp(expired_ms).value_or(0),
+                                  OffsetBeforeEnd(partition.get(), kNewestBytes)));
   Load(partition.get(), loaded_from, &producers);
   loaded_epoch = epoch;
+}
+
+// Age is measured in log time, so that neither a wrong clock nor old timestamps expire a producer
+// that is in use. For the others, the timestamps are the only evidence.
+std::size_t Producers::PartitionProducers::Expire(const internal::LogMoment& now) {
+  return std::erase_if(producers, [&now](const auto& each) {
+    const Producer& producer = each.second;
+    return producer.used_ms == kNever ? producer.last_timestamp_ms < now.wall_ms - kExpiryMs
+                                      : producer.used_ms < now.log_ms - kExpiryMs;
+  });
+}
+
+void Producers::Expire(const internal::LogMoment& now) {
+  std::vector<std::shared_ptr<PartitionProducers>> all;
+  {
+    internal::MutexLock lock(&mutex_);
+    for (const auto& [place, known] : partitions_) all.push_back(known);
+  }
+  [[maybe_unused]] std::size_t forgotten = 0;
+  for (const auto& known : all) {
+    internal::MutexLock lock(&known->mutex);
+    forgotten += known->Expire(now);
+  }
+#ifdef __GLIBC__
+  if (forgotten > 10'000) malloc_trim(0);  // glibc would keep their scattered pages
+#endif
 }
 
 void Producers::PartitionProducers::LoadOlder(internal::Partition* partition,
@@ -169,10 +206,12 @@ void Producers::PartitionProducers::LoadOlder(internal::Partition* partition,
   for (auto& [id, found] : older) {
     Producer& producer = producers[id];
     // next_sequence stays unset, because compaction may have removed the producer's later batches.
-    if (producer.epoch < 0) producer = {found.epoch, found.last_timestamp_ms};
+    if (producer.epoch < 0) {
+      producer = {found.epoch, found.last_timestamp_ms, {}, {}, producer.used_ms};
+    }
     while (producer.epoch == found.epoch && producer.sent.size() < kMaxSent &&
            !found.sent.empty()) {
-      producer.sent.push_front(std::move(found.sent.back()));
+      producer.sent.insert(producer.sent.begin(), std::move(found.sent.back()));
       found.sent.pop_back();
     }
   }
@@ -197,6 +236,7 @@ Producers::Result Producers::Append(const std::shared_ptr<internal::TopicState>&
   internal::MutexLock lock(&known->mutex);
   known->LoadOnce(*topic, partition);
   Producer& producer = known->producers[batch.writer.producer_id];
+  producer.used_ms = topic->engine()->log_time().NowMs();
   ForgetRolledBack(&producer);
   if (producer.next_sequence != batch.base_sequence) {
     known->LoadOlder(topic->partition(partition).get(), batch);
@@ -250,7 +290,9 @@ absl::Status Producers::AppendMarker(const std::shared_ptr<internal::TopicState>
       internal::MarkerBatch(writer, commits, internal::kCoordinatorEpoch, now.wall_ms);
   EVENTLOG_RETURN_IF_ERROR(
       topic->engine()->appender().AppendEncoded(*topic, partition, marker, now).status());
-  NoteMarker(writer, &known->producers[writer.producer_id]);
+  Producer& producer = known->producers[writer.producer_id];
+  producer.used_ms = now.log_ms;
+  NoteMarker(writer, &producer);
   return absl::OkStatus();
 }
 
@@ -275,8 +317,7 @@ std::vector<DescribeProducersResponse::Producer> Producers::Describe(
   const auto known = Find(topic, partition);
   internal::MutexLock lock(&known->mutex);
   known->LoadOnce(*topic, partition);
-  const internal::PartitionTransactions transactions =
-      topic->partition(partition)->transactions().state();
+  const auto opens = topic->partition(partition)->transactions().open();
   for (const auto& [id, producer] : known->producers) {
     if (producer.epoch < 0) continue;
     DescribeProducersResponse::Producer& each = described.emplace_back();
@@ -284,7 +325,7 @@ std::vector<DescribeProducersResponse::Producer> Producers::Describe(
     each.producer_epoch = producer.epoch;
     each.last_timestamp = producer.last_timestamp_ms;
     if (!producer.sent.empty()) each.last_sequence = producer.sent.back().last_sequence;
-    for (const internal::OpenTransaction& open : transactions.open) {
+    for (const internal::OpenTransaction& open : opens) {
       if (open.producer_id == id) each.current_txn_start_offset = open.first_offset;
     }
   }

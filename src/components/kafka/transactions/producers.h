@@ -1,10 +1,9 @@
 // The state of idempotent producers: the sequence numbers of each producer's last batches, which
 // are used to deduplicate retries. Stored batches include their sequence numbers, so the state is
-// rebuilt from them after a restart.
+// rebuilt from them after a restart. As in Kafka, a producer is forgotten after a day without use.
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -52,7 +51,12 @@ class Producers {
   std::vector<DescribeProducersResponse::Producer> Describe(
       const std::shared_ptr<internal::TopicState>& topic, int32_t partition) EVENTLOG_LOCKS(mutex_);
 
+  // Forgets the producers that have not been used for a day.
+  void Expire(const internal::LogMoment& now) EVENTLOG_LOCKS(mutex_);
+
  private:
+  static constexpr int64_t kNever = INT64_MIN;
+
   struct Sent {
     int32_t first_sequence = 0;
     int32_t last_sequence = 0;
@@ -61,16 +65,19 @@ class Producers {
   struct Producer {
     int16_t epoch = -1;
     int64_t last_timestamp_ms = -1;
-    std::deque<Sent> sent = {};  // the producer's most recent batches, oldest first
+    std::vector<Sent> sent = {};  // the producer's most recent batches, oldest first
     // The sequence number that the next batch must have. If unset, any sequence is accepted,
     // because none of the producer's batches were found in the log.
     std::optional<int32_t> next_sequence = {};
+    int64_t used_ms = kNever;  // in log time; kNever if it is only known from stored batches
   };
   struct PartitionProducers {
     explicit PartitionProducers(std::weak_ptr<internal::TopicState> topic_state)
         : topic(std::move(topic_state)) {}
     void LoadOnce(const internal::TopicState& of, int32_t number)
         ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
+    // Returns the number of producers that it has forgotten.
+    std::size_t Expire(const internal::LogMoment& now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
     // Also loads the batches that can be the original of `retry`, judging by their timestamps.
     void LoadOlder(internal::Partition* partition, const internal::BatchHeader& retry)
         ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
