@@ -39,7 +39,7 @@ eventlog_component(kafka
     security/acls.cc security/digest.cc security/sasl.cc security/scram.cc security/users.cc
     service.cc test_broker.cc topics/configs.cc topics/fetches.cc topics/former_topics.cc
     topics/known_configs.cc topics/metadata.cc topics/placeholder_topics.cc topics/placement.cc
-    topics/memory_limit.cc topics/pending_produce.cc topics/produce_commits.cc
+    topics/log_size_limit.cc topics/pending_produce.cc topics/produce_commits.cc
     topics/records.cc topics/topic_access.cc topics/topic_admin.cc topics/topic_configs.cc
     transactions/pending_offsets.cc transactions/producers.cc
     transactions/transaction_coordinator.cc)

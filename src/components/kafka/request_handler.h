@@ -57,7 +57,7 @@ class RequestHandler {
   Groups* groups() { return &groups_; }
   const LiveMembers& live_members() const { return live_members_; }
   PlaceholderTopics* placeholder_topics() { return &placeholder_topics_; }
-  MemoryLimit* memory_limit() { return &memory_limit_; }
+  LogSizeLimit* size_limit() { return &size_limit_; }
   Drain* drain() { return &drain_; }
   // Verifies a password asynchronously, and calls `then` with the result.
   void CheckPassword(const std::string& user, const std::string& password,
@@ -172,7 +172,7 @@ class RequestHandler {
   TopicAdmin admin_;
   Producers producers_;
   TransactionCoordinator transactions_;
-  MemoryLimit memory_limit_;
+  LogSizeLimit size_limit_;
   Records records_;
   ProduceCommits produce_commits_;
   Fetches fetches_;

@@ -41,7 +41,7 @@ absl::StatusOr<std::vector<net::Address>> AddressesOf(const KafkaServerOptions& 
 }
 
 // Makes the routes that store their body fail while a memory log is at its limit.
-std::vector<net::HttpRoute> WithLimit(std::vector<net::HttpRoute> routes, MemoryLimit* limit) {
+std::vector<net::HttpRoute> WithLimit(std::vector<net::HttpRoute> routes, LogSizeLimit* limit) {
   for (net::HttpRoute& route : routes) {
     if (route.method != "POST") continue;
     route.handler = [limit, store = std::move(route.handler)](net::HttpRequest request,
@@ -207,7 +207,7 @@ std::vector<net::HttpRoute> Service::Routes(const KafkaServerOptions& options) {
     std::move(more.begin(), more.end(), std::back_inserter(routes));
   };
   add(WithLimit(EventRoutes(options.http_topics, engine_, num_partitions_, handler_.acls(), &loop_),
-                handler_.memory_limit()));
+                handler_.size_limit()));
   if (console_ != nullptr) add(console_->Routes());
   if (faults_ != nullptr) {
     add(ControlRoutes({&loop_, engine_, faults_.get(), &brokers_, handler_.groups(),
@@ -215,7 +215,7 @@ std::vector<net::HttpRoute> Service::Routes(const KafkaServerOptions& options) {
                        [this](absl::Duration by) { AdvanceNow(by); }}));
     add(WithLimit(
         RecordRoutes(&loop_, engine_, num_partitions_, &schemas_, handler_.placeholder_topics()),
-        handler_.memory_limit()));
+        handler_.size_limit()));
     add(RegistryRoutes(&schemas_));
   }
   return routes;

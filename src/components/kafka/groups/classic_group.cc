@@ -245,7 +245,6 @@ void ClassicGroup::CompleteJoin(absl::Duration now) {
     leader_ = joined == members_.end() ? members_.begin()->first : joined->first;
   }
   for (auto& [id, member] : members_) {
-    member.assignment.clear();
     member.expires = now + member.session_timeout;
     if (member.join) std::exchange(member.join, {})(CurrentGeneration(id));
   }
@@ -270,6 +269,7 @@ void ClassicGroup::Sync(const SyncGroupRequest& request, absl::Duration now, Syn
   member.sync = std::move(reply);
   if (state_ == State::kCompletingRebalance && request.member_id != leader_) return;
   if (state_ == State::kCompletingRebalance) {
+    for (auto& [id, each] : members_) each.assignment.clear();
     for (const SyncGroupRequest::Assignment& share : request.assignments) {
       const auto to = members_.find(share.member_id);
       if (to != members_.end()) to->second.assignment = share.assignment.bytes;
@@ -407,8 +407,8 @@ DescribeGroupsResponse::Group ClassicGroup::Describe() const {
     described.group_instance_id = member.instance_id;
     described.client_id = member.client.id;
     described.client_host = member.client.host;
+    described.assignment.bytes = member.assignment;  // during a rebalance, the previous one
     if (is_stable) {
-      described.assignment.bytes = member.assignment;
       for (const auto& protocol : member.protocols) {
         if (protocol.name == protocol_) described.metadata = protocol.metadata;
       }

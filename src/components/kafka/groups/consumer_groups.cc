@@ -408,6 +408,16 @@ std::optional<ErrorCode> ConsumerGroups::CheckCommit(const OffsetCommitRequest& 
   return is_good ? ErrorCode::kNone : ErrorCode::kStaleMemberEpoch;
 }
 
+ErrorCode ConsumerGroups::CheckFetch(const OffsetFetchRequest::Group& request) const {
+  const auto group = groups_.find(request.group_id);
+  const bool is_admin = !request.member_id.has_value() && request.member_epoch < 0;
+  if (group == groups_.end() || is_admin) return ErrorCode::kNone;
+  const auto member = group->second.find(request.member_id.value_or(""));
+  if (member == group->second.end()) return ErrorCode::kUnknownMemberId;
+  return request.member_epoch == member->second.epoch ? ErrorCode::kNone
+                                                      : ErrorCode::kStaleMemberEpoch;
+}
+
 ConsumerGroupDescribeResponse::Assignment ConsumerGroups::Described(
     const std::vector<TopicPartition>& partitions) const {
   return {ByTopic<ConsumerGroupDescribeResponse::Topic>(

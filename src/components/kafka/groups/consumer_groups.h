@@ -46,6 +46,8 @@ class ConsumerGroups {
   // Checks whether a member may commit offsets. Returns nullopt if the group has no KIP-848
   // members.
   std::optional<ErrorCode> CheckCommit(const OffsetCommitRequest& request) const;
+  // Checks whether a member may fetch offsets.
+  ErrorCode CheckFetch(const OffsetFetchRequest::Group& request) const;
   // Removes a member at the request of an admin client.
   ErrorCode Leave(const std::string& group, const LeaveGroupRequest::Member& member);
   // Whether the group currently has members.

@@ -54,9 +54,12 @@ class Groups {
   void ShareGroupHeartbeat(Exchange exchange, const ShareGroupHeartbeatRequest& request);
   ShareGroupDescribeResponse DescribeShared(const ShareGroupDescribeRequest& request);
   ListGroupsResponse List(const ListGroupsRequest& request);
-  // Returns kNone if the sender may commit.
+  // Returns kNone if the sender may commit, or fetch offsets.
   ErrorCode CheckCommit(const OffsetCommitRequest& request);
   ErrorCode CheckCommit(const TxnOffsetCommitRequest& request);
+  ErrorCode CheckFetch(const OffsetFetchRequest::Group& request) const {
+    return consumer_groups_.CheckFetch(request);
+  }
   // Returns the topics that classic-protocol members subscribe to. nullopt if there are no such
   // members, or their subscriptions cannot be decoded.
   std::optional<std::set<std::string>> SubscriptionsOf(const std::string& group) const;

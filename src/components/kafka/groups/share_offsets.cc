@@ -25,6 +25,12 @@ void DescribeQueue(const internal::TopicState& topic, internal::ShareQueue* queu
   answer->lag = queue->records.CountUnfinished(log_start, end);
 }
 
+// As in Kafka, a consumer group of the same name means that there is no such share group.
+ErrorCode CodeOfShareChange(const absl::Status& status) {
+  const ErrorCode code = CodeOf(status);
+  return code == ErrorCode::kInconsistentGroupProtocol ? ErrorCode::kGroupIdNotFound : code;
+}
+
 }  // namespace
 
 DescribeShareGroupOffsetsResponse ShareOffsets::Describe(
@@ -79,7 +85,7 @@ AlterShareGroupOffsetsResponse ShareOffsets::Alter(const AlterShareGroupOffsetsR
       if (exists) offsets.push_back({topic.name, partition.index, partition.start_offset});
     }
   }
-  response.error_code = CodeOf(records_->Reset(request.group_id, offsets));
+  response.error_code = CodeOfShareChange(records_->Reset(request.group_id, offsets));
   return response;
 }
 
@@ -99,7 +105,7 @@ DeleteShareGroupOffsetsResponse ShareOffsets::Delete(
       partitions.push_back({topic.name, queue->key.partition});
     }
   }
-  response.error_code = CodeOf(records_->Delete(request.group_id, partitions));
+  response.error_code = CodeOfShareChange(records_->Delete(request.group_id, partitions));
   return response;
 }
 

@@ -284,7 +284,7 @@ ProduceResponse::Partition Records::ProduceTo(const TopicFinder::Found& found,
           if (admitted != ErrorCode::kNone) return {admitted};
         }
         // The error of a full disk would make the client retry until it reports a timeout.
-        if (const absl::Status fits = memory_limit_->Admit(std::ssize(batch.body)); !fits.ok()) {
+        if (const absl::Status fits = size_limit_->Admit(std::ssize(batch.body)); !fits.ok()) {
           failed = std::string(fits.message());
           return {ErrorCode::kPolicyViolation};
         }

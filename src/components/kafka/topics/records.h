@@ -9,7 +9,7 @@
 #include "kafka/protocol/cluster_messages.h"
 #include "kafka/protocol/data_messages.h"
 #include "kafka/request/topic_finder.h"
-#include "kafka/topics/memory_limit.h"
+#include "kafka/topics/log_size_limit.h"
 #include "kafka/topics/pending_produce.h"
 #include "kafka/transactions/producers.h"
 #include "kafka/transactions/transaction_coordinator.h"
@@ -20,12 +20,12 @@ namespace eventlog::inline v1::kafka {
 class Records {
  public:
   Records(internal::Engine* engine, TopicFinder* topics, Producers* producers,
-          TransactionCoordinator* transactions, MemoryLimit* memory_limit)
+          TransactionCoordinator* transactions, LogSizeLimit* size_limit)
       : engine_(engine),
         topics_(topics),
         producers_(producers),
         transactions_(transactions),
-        memory_limit_(memory_limit) {}
+        size_limit_(size_limit) {}
 
   // Appends the request's batches, without waiting for the journal unless pending batches hold
   // too much memory. `pin` keeps alive the bytes that the request points into. The caller must hold
@@ -59,7 +59,7 @@ class Records {
   TopicFinder* const topics_;
   Producers* const producers_;
   TransactionCoordinator* const transactions_;
-  MemoryLimit* const memory_limit_;
+  LogSizeLimit* const size_limit_;
   const PendingProduce::Decompressed decompressed_ = std::make_shared<std::atomic<int64_t>>(0);
 };
 

@@ -10,9 +10,9 @@
 namespace eventlog::inline v1::kafka {
 
 // Thread-safe.
-class MemoryLimit {
+class LogSizeLimit {
  public:
-  MemoryLimit(internal::Engine* engine, int64_t max_bytes)
+  LogSizeLimit(internal::Engine* engine, int64_t max_bytes)
       : engine_(engine), max_bytes_(max_bytes) {}
 
   // Checks whether `bytes` more may be appended, which is always so on disk. ResourceExhausted

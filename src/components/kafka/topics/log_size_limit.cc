@@ -1,11 +1,11 @@
-#include "kafka/topics/memory_limit.h"
+#include "kafka/topics/log_size_limit.h"
 
 #include "base/error.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::kafka {
 
-absl::Status MemoryLimit::Admit(int64_t bytes) {
+absl::Status LogSizeLimit::Admit(int64_t bytes) {
   if (!engine_->options().memory || allowance_.fetch_sub(bytes) >= bytes) return absl::OkStatus();
   int64_t used_bytes = 0;
   for (const auto& partition : engine_->topics().Partitions()) used_bytes += partition->bytes();
