@@ -71,7 +71,8 @@ void AddConsole(CLI::App* app, Action* action) {
       RunConsole, &command, action);
   sub->add_option(
          "--listen", command.listen,
-         "Local address to listen on; other machines cannot connect (default: any free port)")
+         "Local address to listen on; other machines cannot connect (default: the same port for "
+         "the same log, if it is free)")
       ->type_name("ADDRESS:PORT");
   sub->add_option("--console-url", command.url, kProxyUrl)->type_name("URL");
   AddAllowLocalUsers(sub, &command.allow_local_users);

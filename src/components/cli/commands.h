@@ -280,8 +280,8 @@ absl::StatusOr<int> RunBench(const BenchCommand& command, Output* output);
 
 struct ConsoleCommand {
   std::string directory = {};
-  std::string listen = "127.0.0.1:0";
-  std::string url = {};  // public URL, if behind a proxy
+  std::string listen = {};  // empty: a loopback port that depends on the log
+  std::string url = {};     // public URL, if behind a proxy
   bool allow_local_users = false;
   bool shared = false;
 };

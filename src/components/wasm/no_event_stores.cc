@@ -16,6 +16,10 @@ net::HttpResponse ReadStoreEvents(ConsoleLog* log, const net::HttpRequest::Field
   return DescribeStore(log, parameters);
 }
 
+net::HttpResponse CountStoreEvents(ConsoleLog* log, const net::HttpRequest::Fields& parameters) {
+  return DescribeStore(log, parameters);
+}
+
 net::HttpResponse EraseStoreEvents(ConsoleLog* log, const net::HttpRequest::Fields& parameters) {
   return DescribeStore(log, parameters);
 }

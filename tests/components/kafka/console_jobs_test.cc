@@ -60,13 +60,16 @@ TEST_CASE("the console counts, lists and describes the jobs of a queue", "[kafka
   CHECK(first["writable"] == true);
   CHECK(first["more"] == true);
   REQUIRE(first["jobs"].size() == 2);
-  CHECK(first["jobs"][0] == json{{"id", console.Id(1)},
-                                 {"partition", 0},
-                                 {"offset", 1},
-                                 {"state", "running"},
-                                 {"tries", 1},
-                                 {"due_ms", nullptr},
-                                 {"outcome", ""}});
+  json running = first["jobs"][0];
+  CHECK(running["record"]["offset"] == 1);
+  running.erase("record");
+  CHECK(running == json{{"id", console.Id(1)},
+                        {"partition", 0},
+                        {"offset", 1},
+                        {"state", "running"},
+                        {"tries", 1},
+                        {"due_ms", nullptr},
+                        {"outcome", ""}});
   const json last = console.Ask("jobs", "&limit=2&after=" + console.Id(2));
   CHECK(last["more"] == false);
   CHECK(last["jobs"].at(0)["offset"] == 3);
@@ -74,6 +77,16 @@ TEST_CASE("the console counts, lists and describes the jobs of a queue", "[kafka
   const json dead = console.Ask("job", "&id=" + console.Id(0));
   CHECK(dead["state"] == "dead");
   CHECK(dead["outcome"] == "no such address");
+}
+
+TEST_CASE("the console finds a job by its position, and does not move a queue", "[kafka]") {
+  QueueConsole console;
+  CHECK(console.Ask("job", "&id=0:1")["id"] == console.Id(1));
+  console.Ask("job", "&id=0:99", 404);
+  CHECK(console.Ask("dead", "&contains=SUCH%20address")["jobs"].size() == 1);
+  CHECK(console.Ask("dead", "&contains=timestamp")["jobs"].empty());
+  CHECK(Post(console.address(), "log?group=q")["group"]["dead"] == 1);
+  Post(console.address(), "plan", R"({"group": "q", "topic": "t", "to": "end"})", 400);
 }
 
 TEST_CASE("the console cancels and purges jobs, except running ones", "[kafka]") {

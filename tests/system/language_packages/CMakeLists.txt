@@ -36,6 +36,8 @@ eventlog_has_version(has_node 26 node --version)
 if(CHROMIUM AND has_node AND has_kcat)
   eventlog_client_test("a browser shows the console"
     node ${CMAKE_CURRENT_SOURCE_DIR}/console.mjs ${tool} ${CHROMIUM} kcat)
+  eventlog_client_test("the console is right as owner, as guest and read-only"
+    node ${CMAKE_CURRENT_SOURCE_DIR}/console_roles.mjs ${tool} ${CHROMIUM})
 endif()
 if(NOT EVENTLOG_TEST_CLIENTS)
   return()

@@ -155,7 +155,7 @@ try {
   await test('search finds an order and shows which groups have read it', async () => {
     await page.open('#/');
     await page.until(has, 'h1', 'Everything');
-    await page.click('input[name=contains]');
+    await page.click('input[name=search]');
     await page.type('order-1389');
     await page.until(has, '.rest', 'Searched');
     await page.until(() => document.querySelectorAll('tr.row').length >= 3);
@@ -169,7 +169,7 @@ try {
   await test('search finds an older record by a name with an umlaut', async () => {
     await page.open('#/topic/payments');
     await page.until(has, 'h1', 'payments');
-    await page.click('input[name=contains]');
+    await page.click('input[name=search]');
     await page.type('MÜLLER');
     await page.until(has, 'tr.row mark', String.raw`M\u00fcller`);
     await page.until(has, '.rest', 'Searched');
@@ -184,7 +184,7 @@ try {
     await page.press('Enter');
     await page.until(has, 'tr.row:focus + .detail', 'Zo\\u00eb');
     await page.press('ArrowUp');
-    assert.ok(await page.run(() => document.activeElement?.matches('input[name=contains]')));
+    assert.ok(await page.run(() => document.activeElement?.matches('input[name=search]')));
   });
 
   await test('a long value shows its full size', async () => {
@@ -236,7 +236,7 @@ try {
       place('order-beside');
       await other.until(has, 'tr.row', 'order-beside');
       await other.open('#/group/shipping');
-      await other.until(has, '#main .buttons', 'Only the program that has the log open');
+      await other.until(has, '#main .buttons', 'This console cannot change the log');
       assert.equal(await other.run(() => document.querySelectorAll('#main .buttons button:enabled').length), 0);
       assert.doesNotMatch(await other.run(text, '#main'), /no active consumers/);
       assert.deepEqual(other.problems, []);
@@ -329,6 +329,7 @@ try {
       await other.until(has, 'dialog[open]', '0:0: finished');
       await other.click('dialog[open] button');
       await other.click('.jobs .cancel');
+      await other.until(has, 'dialog[open]', '(now) will never be delivered');
       await other.click('dialog[open] .go');
       await other.until(has, '.counts', '58 waiting');
       await other.click('.jobs .purge');
@@ -387,14 +388,14 @@ try {
       }
       await other.click('.store tbody a');
       await other.click('.store .erase');
-      await other.until(has, 'dialog[open]', 'with the tag ' + html);
+      await other.until(has, 'dialog[open]', `with the tag ${html}, currently 1,`);
       await other.click('dialog[open] .go');
       await other.until(has, '.store', 'none');
       await other.open('#/store/orders?tab=erasures');
       await other.until(has, '.store tbody', 'finished');
       await hasNoImage();
       await other.open('#/store/orders?tab=projections');
-      await other.until(has, '.store tbody', '14 behind');
+      await other.until(has, '.store tbody', 'at most 14 behind');
       assert.deepEqual(other.problems, []);
     } finally {
       await other.close();

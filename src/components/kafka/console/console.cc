@@ -102,6 +102,7 @@ std::vector<net::HttpRoute> Console::Routes() {
       without_body("/console/store", DescribeStore),
       without_body("/console/names", ListStoreNames),
       without_body("/console/events", ReadStoreEvents),
+      without_body("/console/count", CountStoreEvents),
       without_body("/console/erase", EraseStoreEvents),
       {"POST", "/console/records", blocking([this](const Request& request, Reply reply) {
          FindRecords(request, std::move(reply));

@@ -25,6 +25,19 @@ GroupDescription QueueWithoutWorkers(const std::string& group, const internal::T
   return description;
 }
 
+void SeparateLost(const auto& topics, ConsoleLog::Group* group) {
+  for (auto& [committed, lag] : group->description.partitions) {
+    const auto topic = topics.Find(committed.topic);
+    if (!topic.ok() || group->is_queue) continue;
+    const auto partition = (*topic)->FindPartition(committed.partition);
+    if (!partition.ok()) continue;
+    const int64_t start = (*partition)->log_start_offset();
+    if (committed.offset >= start) continue;
+    group->lost[{committed.topic, committed.partition}] = start - committed.offset;
+    lag = std::min(lag, (*partition)->high_watermark() - start);
+  }
+}
+
 }  // namespace
 
 std::string ConsoleLog::Name() const {
@@ -76,6 +89,7 @@ absl::StatusOr<std::vector<ConsoleLog::Group>> ConsoleLog::Groups() {
     }
     const bool is_queue = !engine_->shares()->CheckHasOffsets(name).ok();
     groups.push_back({*std::move(description), is_active, is_queue});
+    SeparateLost(engine_->topics(), &groups.back());
   }
   for (const auto& [name, topic] : internal::DeclaredQueues(*engine_->offsets())) {
     const auto is_it = [&name = name](const Group& group) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -38,6 +39,8 @@ class ConsoleLog {
     // read-only log, because only the process that writes the log tracks consumers.
     std::optional<bool> is_active = {};
     bool is_queue = false;  // whether it is a share group
+    // The offsets that were deleted before the group read them. Its lag does not include them.
+    std::map<TopicPartition, int64_t> lost = {};
   };
 
   explicit ConsoleLog(std::shared_ptr<internal::Engine> engine) : engine_(std::move(engine)) {}

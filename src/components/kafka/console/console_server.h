@@ -16,7 +16,8 @@ namespace eventlog::inline v1::kafka {
 class ConsoleServer {
  public:
   // Listens on `listen`, which must be a loopback address because no login is required.
-  // "127.0.0.1:0" picks a free port. `url` is the console's proxy URL, or empty without a proxy.
+  // "127.0.0.1:0" picks a free port, and "" prefers one that depends on the log's ID, so that links
+  // stay valid. `url` is the console's proxy URL, or empty without a proxy.
   // `allow_local_users` is as in KafkaServerOptions.
   // Fails with InvalidArgument (kInvalidOption) if either argument is invalid, FailedPrecondition
   // if the port is in use, and ResourceExhausted if the process is out of file descriptors or

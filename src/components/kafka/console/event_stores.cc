@@ -83,18 +83,22 @@ StoreJson JsonOfEvent(const EventView& event, bool is_whole) {
 }  // namespace
 
 net::HttpResponse DescribeStore(ConsoleLog* log, const net::HttpRequest::Fields& parameters) {
-  const auto describe = [log](const EventStore& store, auto&) -> absl::StatusOr<StoreJson> {
+  const auto describe = [log](const EventStore& store, auto& wanted) -> absl::StatusOr<StoreJson> {
     EVENTLOG_ASSIGN_OR_RETURN(const EventStoreDescription description, store.Describe());
     EVENTLOG_ASSIGN_OR_RETURN(const auto subscriptions, store.ListSubscriptions());
     EVENTLOG_ASSIGN_OR_RETURN(std::vector<ErasureSummary> erasures, store.ListErasures());
     std::reverse(erasures.begin(), erasures.end());
-    erasures.resize(std::min<std::size_t>(erasures.size(), kStorePageRows));
+    const int64_t before = text::ParseNumber(wanted["before"]).value_or(INT64_MAX);
+    std::erase_if(erasures, [before](const auto& each) { return each.position >= before; });
+    const bool has_more = std::ssize(erasures) > kStorePageRows;
+    if (has_more) erasures.resize(kStorePageRows);
     StoreJson json = text::JsonOfStore(description, subscriptions);
     json["erasures"] = text::JsonOfErasures(erasures);
+    json["more"] = has_more;
     json["writable"] = log->IsWritable();
     return json;
   };
-  return WithEventStore(log, parameters, {}, describe);
+  return WithEventStore(log, parameters, {"before"}, describe);
 }
 
 net::HttpResponse ListStoreNames(ConsoleLog* log, const net::HttpRequest::Fields& parameters) {
@@ -121,15 +125,34 @@ net::HttpResponse ReadStoreEvents(ConsoleLog* log, const net::HttpRequest::Field
         wanted["before"].empty() ? INT64_MAX : text::ParseNumber(wanted["before"]);
     if (!before.has_value()) return absl::InvalidArgumentError("before must be a position");
     const bool is_whole = !wanted["whole"].empty();
+    const bool is_forward = wanted["order"] == "oldest";
+    const int64_t after = text::ParseNumber(wanted["after"]).value_or(kStartPosition);
     EventPage page;
     EVENTLOG_RETURN_IF_ERROR(store.Read(
-        QueryIn(wanted),
-        {.before = *before, .limit = is_whole ? 1 : kStorePageRows, .backwards = true}, &page));
+        QueryIn(wanted), {after, *before, is_whole ? 1 : kStorePageRows, !is_forward}, &page));
     StoreJson json = {{"events", StoreJson::array()}, {"more", !page.caught_up()}};
     for (const EventView& event : page) json["events"].push_back(JsonOfEvent(event, is_whole));
     return json;
   };
-  return WithEventStore(log, parameters, {"stream", "tag", "type", "before", "whole"}, read);
+  return WithEventStore(log, parameters,
+                        {"stream", "tag", "type", "before", "after", "order", "whole"}, read);
+}
+
+net::HttpResponse CountStoreEvents(ConsoleLog* log, const net::HttpRequest::Fields& parameters) {
+  const auto count = [](const EventStore& store, auto& wanted) -> absl::StatusOr<StoreJson> {
+    EventRange range;
+    EventPage page;
+    int64_t events = 0;
+    do {
+      EVENTLOG_RETURN_IF_ERROR(store.Read(QueryIn(wanted), range, &page));
+      for (const EventView& event : page) {
+        range.after = event.position();
+        ++events;
+      }
+    } while (!page.caught_up());
+    return StoreJson{{"count", events}};
+  };
+  return WithEventStore(log, parameters, {"stream", "tag", "type"}, count);
 }
 
 net::HttpResponse EraseStoreEvents(ConsoleLog* log, const net::HttpRequest::Fields& parameters) {

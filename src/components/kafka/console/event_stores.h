@@ -7,13 +7,16 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Returns text::JsonOfStore, with "writable" and the newest "erasures".
+// Returns text::JsonOfStore, with "writable" and the newest "erasures" below the position `before`.
 net::HttpResponse DescribeStore(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
 // Returns one page of "names". `kind` is streams, types or tags; `prefix` and `after` are optional.
 net::HttpResponse ListStoreNames(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
-// Returns one page of "events", newest first, with the optional parameters `stream`, `tag`, `type`
-// and `before`. Long data is truncated, unless `whole` is set; the page then has one event.
+// Returns one page of "events", newest first unless `order` is oldest, with the optional parameters
+// `stream`, `tag`, `type`, `before` and `after`. Long data is truncated, unless `whole` is set; the
+// page then has one event.
 net::HttpResponse ReadStoreEvents(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
+// Returns the "count" of the events with the optional parameters `stream`, `tag` and `type`.
+net::HttpResponse CountStoreEvents(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
 // Erases the events with the parameter `stream` or `tag`. Example response: {"count": 12}
 net::HttpResponse EraseStoreEvents(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
 

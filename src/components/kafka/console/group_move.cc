@@ -63,6 +63,10 @@ absl::StatusOr<std::vector<PartitionProgress>> LookUp(ConsoleLog* log, const Gro
   bool reads_topic = false;
   for (const ConsoleLog::Group& group : groups) {
     if (group.description.name != move.group) continue;
+    if (group.is_queue) {  // one offset cannot say which of its jobs are finished
+      return absl::InvalidArgumentError(
+          move.group + " is a work queue: cancel, purge or retry its jobs instead of moving it");
+    }
     for (const auto& [committed, lag] : group.description.partitions) {
       const auto number = static_cast<std::size_t>(committed.partition);
       if (committed.topic != move.topic || number >= partitions.size()) continue;
@@ -80,7 +84,10 @@ absl::StatusOr<int64_t> FindTargetOffset(ConsoleLog* log, const GroupMove& move,
                                          const ConsoleLog::Partition& has) {
   if (move.to == "beginning") return has.start;
   if (move.to == "end") return has.end;
-  if (move.to == "newest") return std::max(has.start, has.end - std::max<int64_t>(move.value, 0));
+  if (move.value < 0 && move.to != "time") {
+    return absl::InvalidArgumentError("the number must not be negative");
+  }
+  if (move.to == "newest") return std::max(has.start, has.end - move.value);
   if (move.to == "offset") return std::clamp(move.value, has.start, has.end);
   if (move.to == "time") return log->FindTime({move.topic, partition}, move.value);
   return absl::InvalidArgumentError(fmt::format(

@@ -4,13 +4,17 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "eventlog/clock.h"
 #include "eventlog/dead_jobs.h"
 #include "eventlog/errors.h"
 #include "eventlog/redrive.h"
 #include "eventlog/status_macros.h"
+#include "kafka/console/text_search.h"
 #include "kafka/http/json.h"
 #include "text/dead_job_json.h"
 #include "text/record_json.h"
@@ -55,14 +59,11 @@ absl::StatusOr<std::size_t> ParseJobLimit(const JobParameters& wanted) {
   return static_cast<std::size_t>(std::min(limit, kMaxJobs));
 }
 
-absl::StatusOr<JobFilter> ParseJobFilter(const JobParameters& wanted) {
-  JobFilter filter = {.after = wanted.at("after")};
-  EVENTLOG_ASSIGN_OR_RETURN(filter.limit, ParseJobLimit(wanted));
-  const std::string& name = wanted.at("state");
+absl::StatusOr<std::optional<JobState>> ParseJobState(const std::string& name) {
+  if (name.empty()) return std::nullopt;
   for (const JobState state : {JobState::kDelayed, JobState::kWaiting, JobState::kRunning}) {
-    if (JobStateName(state) == name) filter.state = state;
+    if (JobStateName(state) == name) return state;
   }
-  if (name.empty() || filter.state.has_value()) return filter;
   return absl::InvalidArgumentError("state must be delayed, waiting or running, not " + name);
 }
 
@@ -76,6 +77,57 @@ Json JobToJson(const JobDescription& job) {
           {"tries", job.delivery_count},
           {"due_ms", job.state == JobState::kDelayed ? Json(absl::ToUnixMillis(job.due)) : Json()},
           {"outcome", Json::parse(record)["value"]}};
+}
+
+// Returns the job with its record, which is null if it has been deleted.
+absl::StatusOr<Json> JobWithRecord(const JobQueue& queue, const JobDescription& job) {
+  Json json = JobToJson(job);
+  const absl::StatusOr<Record> record = queue.RecordAt(job.partition, job.offset);
+  if (!record.ok() && ReasonOf(record.status()) != ErrorReason::kUnknownJob) return record.status();
+  std::string encoded = record.ok() ? "" : "null";
+  if (record.ok()) text::AppendJson(text::FieldsOf(*record), &encoded);
+  json["record"] = Json::parse(encoded);
+  return json;
+}
+
+// Returns the parts of a job or a dead job in which a search looks.
+std::string SearchedText(const Json& job) {
+  const Json& record = job.at(job.contains("letter") ? "letter" : "record");
+  Json parts = Json::array();
+  if (job.contains("reason")) parts.push_back(job["reason"]);
+  for (const char* const field : {"key", "value", "headers"}) {
+    if (record.contains(field) && !record[field].is_null()) parts.push_back(record[field]);
+  }
+  return parts.dump();
+}
+
+// Returns the jobs that follow the one with the ID `after`, at most `limit` of them.
+using ListAfter = absl::FunctionRef<absl::StatusOr<std::vector<Json>>(const std::string& after,
+                                                                      std::size_t limit)>;
+
+// Returns the page that the parameters `after`, `limit` and `contains` select, with "more", and the
+// ID after which the next page begins as "last". A search may end its page early.
+absl::StatusOr<Json> PageOfJobs(const JobParameters& wanted, ListAfter list) {
+  constexpr std::size_t kMaxPageBytes = 8 << 20;
+  EVENTLOG_ASSIGN_OR_RETURN(const std::size_t limit, ParseJobLimit(wanted));
+  const TextSearch search(wanted.at("contains"));
+  const absl::Duration deadline = Clock::System()->Monotonic() + absl::Seconds(1);
+  Json page = {{"jobs", Json::array()}, {"more", true}, {"last", wanted.at("after")}};
+  std::size_t bytes = 0;
+  do {
+    // An additional job shows that there is another page.
+    EVENTLOG_ASSIGN_OR_RETURN(auto jobs, list(page["last"].get<std::string>(), limit + 1));
+    for (Json& job : jobs) {
+      if (page["jobs"].size() == limit || bytes > kMaxPageBytes) return page;
+      page["last"] = job["id"];
+      const std::string searched = SearchedText(job);
+      if (search.Find(searched) == std::string_view::npos) continue;
+      bytes += searched.size();
+      page["jobs"].push_back(std::move(job));
+    }
+    page["more"] = jobs.size() > limit;
+  } while (page["more"] == true && Clock::System()->Monotonic() < deadline);
+  return page;
 }
 
 DeadJobsOptions DeadJobsIn(const JobParameters& wanted) {
@@ -111,29 +163,38 @@ net::HttpResponse ChangeDeadJobs(
 net::HttpResponse ListJobs(ConsoleLog* log, const net::HttpRequest::Fields& parameters) {
   const auto list = [log](const JobQueue& queue,
                           const JobParameters& wanted) -> absl::StatusOr<net::HttpResponse> {
-    EVENTLOG_ASSIGN_OR_RETURN(JobFilter filter, ParseJobFilter(wanted));
-    ++filter.limit;  // an additional job shows that there is another page
-    EVENTLOG_ASSIGN_OR_RETURN(auto page, queue.List(filter));
+    EVENTLOG_ASSIGN_OR_RETURN(const auto state, ParseJobState(wanted.at("state")));
+    const auto read = [&](const std::string& after,
+                          std::size_t limit) -> absl::StatusOr<std::vector<Json>> {
+      EVENTLOG_ASSIGN_OR_RETURN(const auto listed, queue.List({state, limit, after}));
+      std::vector<Json> jobs;
+      for (const JobDescription& job : listed) {
+        EVENTLOG_ASSIGN_OR_RETURN(jobs.emplace_back(), JobWithRecord(queue, job));
+      }
+      return jobs;
+    };
+    EVENTLOG_ASSIGN_OR_RETURN(Json page, PageOfJobs(wanted, read));
     EVENTLOG_ASSIGN_OR_RETURN(const JobCounts counts, queue.Count());
-    const bool has_more = page.size() == filter.limit;
-    if (has_more) page.pop_back();
-    Json jobs = Json::array();
-    for (const JobDescription& job : page) jobs.push_back(JobToJson(job));
-    return Done(
-        {{"counts",
-          {{"delayed", counts.delayed}, {"waiting", counts.waiting}, {"running", counts.running}}},
-         {"jobs", jobs},
-         {"more", has_more},
-         {"writable", log->IsWritable()}});
+    page["counts"] = {
+        {"delayed", counts.delayed}, {"waiting", counts.waiting}, {"running", counts.running}};
+    page["writable"] = log->IsWritable();
+    return Done(page);
   };
-  return WithJobQueue(log, parameters, {{"state", ""}, {"limit", "100"}, {"after", ""}}, list);
+  return WithJobQueue(log, parameters,
+                      {{"state", ""}, {"limit", "100"}, {"after", ""}, {"contains", ""}}, list);
 }
 
 net::HttpResponse DescribeJob(ConsoleLog* log, const net::HttpRequest::Fields& parameters) {
   const auto describe = [](const JobQueue& queue,
                            const JobParameters& wanted) -> absl::StatusOr<net::HttpResponse> {
-    EVENTLOG_ASSIGN_OR_RETURN(const JobDescription job, queue.Describe(wanted.at("id")));
-    return Done(JobToJson(job));
+    std::string id = wanted.at("id");
+    int32_t partition = 0;
+    if (int64_t offset = 0; re2::RE2::FullMatch(id, "(\\d+):(\\d+)", &partition, &offset)) {
+      EVENTLOG_ASSIGN_OR_RETURN(id, queue.IdAt(partition, offset));
+    }
+    EVENTLOG_ASSIGN_OR_RETURN(const JobDescription job, queue.Describe(id));
+    EVENTLOG_ASSIGN_OR_RETURN(const Json json, JobWithRecord(queue, job));
+    return Done(json);
   };
   return WithJobQueue(log, parameters, {{"id", ""}}, describe);
 }
@@ -160,19 +221,22 @@ net::HttpResponse PurgeJobs(ConsoleLog* log, const net::HttpRequest::Fields& par
 net::HttpResponse ListDeadJobs(ConsoleLog* log, const net::HttpRequest::Fields& parameters) {
   const auto list = [log](const JobQueue& /*queue*/,
                           const JobParameters& wanted) -> absl::StatusOr<net::HttpResponse> {
-    EVENTLOG_ASSIGN_OR_RETURN(const std::size_t limit, ParseJobLimit(wanted));
     Log handle = log->Handle();
     const DeadJobs dead(&handle, DeadJobsIn(wanted));
-    EVENTLOG_ASSIGN_OR_RETURN(auto page, dead.List(limit + 1, wanted.at("after")));
-    EVENTLOG_ASSIGN_OR_RETURN(const int64_t count, dead.Count());
-    const bool has_more = page.size() > limit;
-    if (has_more) page.pop_back();
-    Json jobs = Json::array();
-    for (const DeadJob& job : page) jobs.emplace_back(text::JsonOfDeadJob(job));
-    return Done(
-        {{"count", count}, {"jobs", jobs}, {"more", has_more}, {"writable", log->IsWritable()}});
+    const auto read = [&](const std::string& after,
+                          std::size_t limit) -> absl::StatusOr<std::vector<Json>> {
+      EVENTLOG_ASSIGN_OR_RETURN(const auto listed, dead.List(limit, after));
+      std::vector<Json> jobs;
+      jobs.reserve(listed.size());
+      for (const DeadJob& job : listed) jobs.emplace_back(text::JsonOfDeadJob(job));
+      return jobs;
+    };
+    EVENTLOG_ASSIGN_OR_RETURN(Json page, PageOfJobs(wanted, read));
+    EVENTLOG_ASSIGN_OR_RETURN(page["count"], dead.Count());
+    page["writable"] = log->IsWritable();
+    return Done(page);
   };
-  return WithJobQueue(log, parameters, {{"limit", "100"}, {"after", ""}}, list);
+  return WithJobQueue(log, parameters, {{"limit", "100"}, {"after", ""}, {"contains", ""}}, list);
 }
 
 net::HttpResponse RetryDeadJobs(ConsoleLog* log, const net::HttpRequest::Fields& parameters) {

@@ -8,21 +8,23 @@
 namespace eventlog::inline v1::kafka {
 
 // Returns the counts by state and one page of unfinished jobs. The optional parameters `state`,
-// `limit` and `after` are those of JobFilter. Example response:
+// `limit` and `after` are those of JobFilter, and `contains` is text to find in a job's record.
+// Example response:
 //
 //   {"counts": {"delayed": 1, "waiting": 0, "running": 0}, "more": false, "writable": true,
 //    "jobs": [{"id": "...", "partition": 0, "offset": 7, "state": "delayed", "tries": 1,
-//              "due_ms": 1795277280000, "outcome": ""}]}
+//              "due_ms": 1795277280000, "outcome": "", "record": {...}}], "last": "..."}
 net::HttpResponse ListJobs(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
-// Returns the job with the parameter `id`, which may be finished.
+// Returns the job with the parameter `id`, which may also be "PARTITION:OFFSET". It may be
+// finished.
 net::HttpResponse DescribeJob(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
 // Cancels the job with the parameter `id`. Responds with 409 if it is running or has finished.
 net::HttpResponse CancelJob(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
 // Cancels all delayed and waiting jobs. Example response: {"cancelled": 12}
 net::HttpResponse PurgeJobs(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
 
-// Returns the number of dead jobs and one page of them, with the optional parameters `limit` and
-// `after`. Example response, whose jobs are those of text::JsonOfDeadJob:
+// Returns the number of dead jobs and one page of them, with the optional parameters `limit`,
+// `after` and `contains`. Example response, whose jobs are those of text::JsonOfDeadJob:
 //
 //   {"count": 1, "more": false, "writable": true, "jobs": [{"id": "...", "reason": "..."}]}
 net::HttpResponse ListDeadJobs(ConsoleLog* log, const net::HttpRequest::Fields& parameters);

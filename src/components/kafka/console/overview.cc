@@ -7,6 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/ascii.h"
+#include "eventlog/dead_jobs.h"
+#include "eventlog/health.h"
 #include "kafka/http/json.h"
 
 namespace eventlog::inline v1::kafka {
@@ -16,6 +19,39 @@ using Json = nlohmann::json;
 
 // Maximum number of topics, and separately of groups, in a response.
 constexpr std::size_t kMaxListed = 200;
+
+bool IsFound(const std::string& name, const std::string& find) {
+  return absl::AsciiStrToLower(name).find(absl::AsciiStrToLower(find)) != std::string::npos;
+}
+
+// Adds the number of a queue's dead jobs to its JSON, if there are any.
+Json WithDead(Json described, ConsoleLog* log, const ConsoleLog::Group& group) {
+  if (!group.is_queue) return described;
+  Log handle = log->Handle();
+  const absl::StatusOr<int64_t> dead = DeadJobs(&handle, {.group = group.description.name}).Count();
+  if (!dead.ok() || *dead > 0) described["dead"] = dead.ok() ? Json(*dead) : Json(nullptr);
+  return described;
+}
+
+Json ListStuck(const std::vector<RunnerHealth>& runners) {
+  Json stuck = Json::array();
+  for (const RunnerHealth& runner : runners) {
+    if (!runner.is_stuck) continue;
+    const HealthReport& report = runner.report;
+    Json records = Json::array();
+    for (const auto& [topic, partition, offset, tries] : report.records) {
+      records.push_back(
+          {{"topic", topic}, {"partition", partition}, {"offset", offset}, {"tries", tries}});
+    }
+    stuck.push_back({{"name", report.name},
+                     {"kind", report.kind},
+                     {"state", HealthStateName(report.state)},
+                     {"since_ms", absl::ToUnixMillis(runner.since)},
+                     {"error", report.error},
+                     {"records", records}});
+  }
+  return stuck;
+}
 
 Json IsActive(const ConsoleLog::Group& group) {
   return group.is_active.has_value() ? Json(*group.is_active) : Json(nullptr);
@@ -66,7 +102,7 @@ Json ListTopics(ConsoleLog* log, const std::vector<ConsoleLog::Topic>& topics,
     all_end += end;
     const bool gaps = records > 0 && log->MayHaveGaps(topic.name);
     any_gaps = any_gaps || gaps;
-    if (topic.name.find(find) == std::string::npos || ++found > kMaxListed) continue;
+    if (!IsFound(topic.name, find) || ++found > kMaxListed) continue;
     shown.push_back(WithGaps({{"name", topic.name}, {"records", records}, {"end", end}}, gaps));
   }
   return WithGaps({{"all", topics.size()},
@@ -77,14 +113,16 @@ Json ListTopics(ConsoleLog* log, const std::vector<ConsoleLog::Topic>& topics,
                   any_gaps);
 }
 
-Json ListGroups(const std::vector<ConsoleLog::Group>& groups, const std::string& find) {
+Json ListGroups(ConsoleLog* log, const std::vector<ConsoleLog::Group>& groups,
+                const std::string& find) {
   std::size_t found = 0;
   Json shown = Json::array();
   for (const ConsoleLog::Group& group : groups) {
     const std::string& name = group.description.name;
-    if (name.find(find) == std::string::npos || ++found > kMaxListed) continue;
+    if (!IsFound(name, find) || ++found > kMaxListed) continue;
     shown.push_back(
-        {{"name", name}, {"behind", Lag(group.description)}, {"active", IsActive(group)}});
+        WithDead({{"name", name}, {"behind", Lag(group.description)}, {"active", IsActive(group)}},
+                 log, group));
   }
   return {{"all", groups.size()}, {"found", found}, {"shown", shown}};
 }
@@ -109,6 +147,7 @@ Json DescribeTopic(const ConsoleLog::Topic& topic, const std::vector<ConsoleLog:
     readers.push_back({{"name", group.name},
                        {"behind", places.empty() ? Json(nullptr) : Json(behind)},
                        {"partitions", places}});
+    if (each.is_queue) readers.back()["queue"] = true;
   }
   return {{"name", topic.name}, {"partitions", partitions}, {"groups", readers}};
 }
@@ -119,6 +158,7 @@ Json DescribeGroup(const ConsoleLog::Group& group) {
     places[{committed.topic, committed.partition}] = {
         {"next", committed.offset}, {"behind", lag}, {"consumer", ""}};
   }
+  for (const auto& [partition, lost] : group.lost) places[partition]["lost"] = lost;
   for (const GroupDescription::Member& member : group.description.members) {
     for (const TopicPartition& partition : member.partitions) {
       Json& place = places[partition];
@@ -153,16 +193,21 @@ net::HttpResponse DescribeLog(ConsoleLog* log, const net::HttpRequest::Fields& p
   if (!topics.ok()) return Refuse(topics.status());
   const auto groups = log->Groups();
   if (!groups.ok()) return Refuse(groups.status());
+  const auto runners = DescribeHealth(log->Handle());
+  if (!runners.ok()) return Refuse(runners.status());
   Json answer = {{"name", log->Name()},
+                 {"writable", log->IsWritable()},
+                 {"stuck", ListStuck(*runners)},
                  {"topics", ListTopics(log, *topics, wanted["find"])},
-                 {"groups", ListGroups(*groups, wanted["find"])}};
+                 {"groups", ListGroups(log, *groups, wanted["find"])}};
   for (const ConsoleLog::Topic& topic : *topics) {
     if (topic.is_event_store) answer["stores"].push_back(topic.name);
     if (topic.name != wanted["topic"]) continue;
     answer["topic"] = WithGaps(DescribeTopic(topic, *groups), log->MayHaveGaps(topic.name));
   }
   for (const ConsoleLog::Group& group : *groups) {
-    if (group.description.name == wanted["group"]) answer["group"] = DescribeGroup(group);
+    if (group.description.name != wanted["group"]) continue;
+    answer["group"] = WithDead(DescribeGroup(group), log, group);
   }
   return Done(answer);
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <deque>
 #include <queue>
 #include <system_error>
 #include <tuple>
@@ -92,32 +93,40 @@ class RecordSearch::Unseen {
         older_(search->query_.older),
         range_(range),
         seen_(older_ ? range->from : range->to),
-        size_(size) {}
+        size_(std::max(size, static_cast<int64_t>(kLookahead))),
+        read_(seen_) {}
 
-  // Reads until it finds the next record or reaches the end.
+  // Reads until it knows the next kLookahead records or reaches the end.
   absl::Status Find() {
-    while (places_.empty() && range_->Left(older_) > 0) {
-      const int64_t piece = std::min(size_, range_->Left(older_));
-      const int64_t begin = older_ ? range_->from - piece : range_->to;
+    for (int64_t left = Left(); places_.size() < kLookahead && left > 0; left = Left()) {
+      const int64_t piece = std::min(size_, left);
+      const int64_t begin = older_ ? read_ - piece : read_;
+      const std::ptrdiff_t known = std::ssize(places_);
       EVENTLOG_RETURN_IF_ERROR(search_->log_->Read(
           range_->partition, begin, begin + piece, [this](const text::RecordFields& record) {
             places_.push_back({record.timestamp_ms, record.offset});
             return true;
           }));
-      if (!older_) std::reverse(places_.begin(), places_.end());
-      end_ = older_ ? begin : begin + piece;
-      if (places_.empty()) MarkSeen(end_);  // compaction has deleted all records of this chunk
+      if (older_) std::reverse(places_.begin() + known, places_.end());
+      read_ = older_ ? begin : begin + piece;
       size_ *= 2;
     }
+    if (places_.empty()) MarkSeen(read_);  // the remaining offsets have no records
     return absl::OkStatus();
   }
   bool empty() const { return places_.empty(); }
-  // Merge priority of the next record. The partition with the highest rank is taken first.
-  int64_t rank() const { return older_ ? places_.back().time_ms : -places_.back().time_ms; }
+  // The partition with the highest rank is taken first. The best of the next records decides, so
+  // that one with an unusual timestamp does not hide those behind it.
+  int64_t rank() const {
+    int64_t best = INT64_MIN;
+    for (std::size_t i = 0; i < std::min(places_.size(), kLookahead); ++i) {
+      best = std::max(best, older_ ? places_[i].time_ms : ~places_[i].time_ms);
+    }
+    return best;
+  }
   void Take() {
-    const int64_t offset = places_.back().offset;
-    places_.pop_back();
-    MarkSeen(places_.empty() ? end_ : offset + (older_ ? 0 : 1));
+    MarkSeen(places_.front().offset + (older_ ? 0 : 1));
+    places_.pop_front();
   }
   // Reads the records selected with Take and adds them to the results.
   absl::Status AddTaken() {
@@ -136,6 +145,9 @@ class RecordSearch::Unseen {
     int64_t offset = 0;
   };
 
+  static constexpr std::size_t kLookahead = 32;
+
+  int64_t Left() const { return older_ ? read_ - range_->start : range_->end - read_; }
   void MarkSeen(int64_t end) { (older_ ? range_->from : range_->to) = end; }
 
   RecordSearch* const search_;
@@ -143,9 +155,9 @@ class RecordSearch::Unseen {
   Range* const range_;
   // the offset at which the seen range ended, in the search direction, before this request
   const int64_t seen_;
-  int64_t size_;               // number of offsets to read in the next chunk
-  int64_t end_ = 0;            // the offset at which the last chunk ended, in the search direction
-  std::vector<Place> places_;  // the next record is at the back
+  int64_t size_;              // number of offsets to read in the next chunk
+  int64_t read_;              // the offset at which the last chunk ended, in the search direction
+  std::deque<Place> places_;  // the next record is at the front
 };
 
 absl::Status RecordSearch::Resume(std::string_view seen) {

@@ -32,7 +32,7 @@ async function route() {
   document.title = (name && name + ' – ') + 'eventlog';
   $('main').scrollTo(0, 0);
   if (kind === 'store') view = new StoreView(name, wanted);
-  else view = kind === 'group' ? new GroupView(name) : new RecordsView(name, wanted);
+  else view = kind === 'group' ? new GroupView(name, wanted) : new RecordsView(name, wanted);
   if (field) /** @type {HTMLElement | null} */ (document.querySelector(`main [name="${field}"]`))?.focus();
 }
 
@@ -56,7 +56,7 @@ addEventListener('keydown', (event) => {
   const isWriting = /INPUT|SELECT/.test(document.activeElement?.tagName ?? '');
   if (event.key !== '/' || isWriting) return;
   event.preventDefault();
-  /** @type {HTMLElement | null} */ (document.querySelector('input[name=contains]'))?.focus();
+  /** @type {HTMLElement | null} */ (document.querySelector('input[name=search]'))?.focus();
 });
 void route();
 void refreshForEver();

@@ -13,22 +13,39 @@ function consumersOf(group) {
 function progressOf(group) {
   const growth = speed('group ' + group.name);
   const behind = group.behind ?? 0;
-  const isMoving = behind > 0 && Math.abs(growth) >= 0.1;
+  const isCatchingUp = growth <= -0.1 && group.active !== false && isFalling('group ' + group.name);
+  const isMoving = behind > 0 && (growth >= 0.1 || isCatchingUp);
   const when = growth > 0 ? 'falling further behind' : `caught up in ${duration(behind / -growth)}`;
   return [consumersOf(group), isMoving && when].filter(Boolean).join(', ');
 }
 
 /** @param {Group} group */
 function whyNotMoved(group) {
-  if (group.active === null) return 'Only the program that has the log open for writing knows the consumers of a group and can move it.';
+  if (!log.writable) return 'This console cannot change the log. Start it with --shared, or use eventlog group reset.';
   return group.active && 'Stop the consumers of this group before you move it.';
+}
+
+/** @param {Runner} runner */
+function showStuck({ kind, state, since_ms, error, records }) {
+  const how = ['closed', 'lost'].includes(state) ? 'no process runs it' : `${state} since ${clock(since_ms)}`;
+  const places = records.map(({ topic, partition, offset, tries }) => {
+    const place =
+      kind === 'view'
+        ? h('a', { href: link('store', topic, { before: offset + 1 }) }, `position ${offset} of `, visible(topic))
+        : partition < 0
+          ? [`row ${offset} for `, visible(topic)]
+          : h('a', { href: link('topic', topic, { partition, offset }) }, visible(topic), ` ${partition}:${offset}`);
+    return h('p', {}, place, `, attempt ${digits(tries)}`);
+  });
+  return h('div', { class: 'note stuck' }, h('p', {}, `This ${kind} is stuck: ${how}.`), places, error !== '' && h('pre', {}, visible(error)));
 }
 
 /** @implements {View} */
 class GroupView {
-  /** @param {string} name */
-  constructor(name) {
+  /** @param {string} name @param {URLSearchParams} wanted */
+  constructor(name, wanted) {
     this.name = name;
+    this.wanted = wanted;
     this.summary = h('div');
     /** @type {Map<string, JobList>} by topic */
     this.jobs = new Map();
@@ -51,7 +68,7 @@ class GroupView {
       this.jobs.delete(topic);
     }
     for (const topic of topics) {
-      const list = this.jobs.get(topic) ?? new JobList(this.name, topic);
+      const list = this.jobs.get(topic) ?? new JobList(this.name, topic, this.wanted.get('topic') === topic ? this.wanted : new URLSearchParams());
       if (!this.jobs.has(topic)) $('main').append(list.node);
       this.jobs.set(topic, list);
       list.refresh();
@@ -61,9 +78,11 @@ class GroupView {
   refresh() {
     const group = log.group;
     this.refreshJobs(group?.name === this.name && group.queue ? group.partitions : []);
+    const stuck = log.stuck.filter(({ name }) => name === this.name).map(showStuck);
     if (group?.name !== this.name) {
-      return show(this.summary, h('h1', {}, visible(this.name)), h('p', { class: 'dim' }, 'This group does not exist.'));
+      return show(this.summary, h('h1', {}, visible(this.name)), stuck.length > 0 ? stuck : h('p', { class: 'dim' }, whyMissing('group')));
     }
+    const lost = group.partitions.reduce((sum, place) => sum + (place.lost ?? 0), 0);
     const rows = group.partitions.map(({ topic, partition, next, behind, consumer }) => {
       const exists = behind >= 0; // false for positions in another system, which a relay stores as group offsets
       const place = link('topic', topic, { partition, offset: next });
@@ -85,16 +104,15 @@ class GroupView {
         'div',
         { class: 'title' },
         h('h1', {}, visible(group.name)),
-        h('span', { class: lateClass(group.behind) }, lateness(group.behind)),
+        group.dead !== undefined && h('span', {}, deadCount(group.dead)),
+        h('span', { class: lateClass(group.behind) }, group.queue && group.behind === 0 ? 'no unfinished jobs' : lateness(group.behind)),
         h('span', { class: isLeft || 'dim' }, progressOf(group)),
       ),
+      stuck,
+      lost > 0 && h('p', { class: 'note' }, `Deleted before this group read them: ${atMost()}${several(lost, 'record')}.`),
       table(['topic', 'partition', 'next record', 'behind', 'consumer'], rows),
-      h(
-        'p',
-        { class: 'buttons' },
-        button('Move offsets…', () => log.group && moveGroup(log.group), { disabled: Boolean(why) }),
-        h('span', { class: 'dim' }, why),
-      ),
+      !group.queue &&
+        h('p', { class: 'buttons' }, button('Move offsets…', () => log.group && moveGroup(log.group), { disabled: Boolean(why) }), h('span', { class: 'dim' }, why)),
     );
   }
 }
@@ -105,16 +123,17 @@ function table(heads, rows) {
   return h('table', { class: 'places' }, h('thead', {}, h('tr', {}, cells)), h('tbody', {}, rows));
 }
 
-/** @param {[number, number | null, number][]} plan partition, current offset and new offset */
-function showPlan(plan) {
+/** @param {[number, number | null, number][]} plan partition, current offset and new offset @param {Place[]} places */
+function showPlan(plan, places) {
   const changes = plan.filter(([, from, to]) => from !== to);
   const rows = changes.slice(0, kMaxPreviewRows).map(([partition, from, to]) => {
+    const next = (from ?? 0) + (places.find((place) => place.partition === partition)?.lost ?? 0);
     const effect =
       from === null
         ? 'no committed offset yet'
-        : to < from
-          ? atMost() + several(from - to, 'record') + ' read again'
-          : atMost() + several(to - from, 'record') + ' skipped';
+        : to < next
+          ? atMost() + several(next - to, 'record') + ' read again'
+          : atMost() + several(to - next, 'record') + ' skipped';
     const cells = [partition, from === null ? '–' : digits(from), digits(to), effect];
     return h('tr', {}, cells.map((text, i) => h('td', { class: i < 3 && 'num' }, text)));
   });
@@ -143,11 +162,12 @@ function moveGroup(group) {
     const value = to === 'time' ? Date.parse(text ?? '') : Number(text);
     done.disabled = true;
     if (!which.hidden && (text === '' || Number.isNaN(value))) return show(result);
+    if (value < 0 && to !== 'time') return show(result, h('p', { class: 'note' }, 'The number must not be negative.'));
     const what = { group: group.name, topic, to, value: which.hidden ? 0 : value };
     const { partitions } = await ask('plan', {}, JSON.stringify(what));
     if (mine !== asked) return; // superseded by a newer request
     plan = partitions;
-    show(result, ...showPlan(plan));
+    show(result, ...showPlan(plan, group.partitions.filter((place) => place.topic === topic)));
     done.disabled = plan.every(([, from, next]) => from === next);
   };
   const choose = () => {
@@ -162,9 +182,12 @@ function moveGroup(group) {
     done.disabled = true;
     const what = { group: group.name, topic: fields()['topic'], partitions: plan };
     ask('move', {}, JSON.stringify(what))
-      .then(() => dialog.close())
+      .then(() => form.isConnected && dialog.close())
       .then(refresh)
-      .catch(refuse);
+      .catch((error) => {
+        refuse(error);
+        done.disabled = false;
+      });
   };
 
   const which = h('input', { name: 'value', 'aria-label': 'Value', min: 0, step: 1, hidden: true, oninput: () => preview().catch(refuse) });

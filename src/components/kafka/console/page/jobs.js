@@ -2,15 +2,30 @@
 
 /**
  * @typedef {{ id: string, partition: number, offset: number, state: string, tries: number, due_ms: number | null,
- *   outcome: Bytes }} Job
- * @typedef {{ counts: { delayed: number, waiting: number, running: number }, jobs: Job[], more: boolean,
+ *   outcome: Bytes, record: JobRecord | null }} Job
+ * @typedef {{ value: Bytes, headers: [Bytes, Bytes][] }} JobRecord
+ * @typedef {{ counts: { delayed: number, waiting: number, running: number }, jobs: Job[], more: boolean, last: string,
  *   writable: boolean }} JobPage
  * @typedef {{ id: string, partition: number, offset: number, tries: number, reason: Bytes, details: Bytes,
- *   letter: { value: Bytes, headers: [Bytes, Bytes][] } }} DeadJob
- * @typedef {{ count: number, jobs: DeadJob[], more: boolean, writable: boolean }} DeadJobPage
+ *   letter: JobRecord }} DeadJob
+ * @typedef {{ count: number, jobs: DeadJob[], more: boolean, last: string, writable: boolean }} DeadJobPage
  */
 
 const kJobsPerPage = 50;
+const kMaxRefreshPause_ms = 15000;
+
+/** @param {Bytes | undefined} text */
+const firstLine = (text) => (typeof text === 'string' ? visible(clip(text.replace(/\n[^]*/, ' …'), 80)) : '–');
+/** @param {JobRecord | null} record */
+const taskOf = (record) => record?.headers.find(([name]) => name === 'task')?.[1];
+/** Returns the cells with a job's task and arguments. @param {JobRecord | null} record */
+const callCells = (record) => [h('td', {}, firstLine(taskOf(record))), h('td', { class: 'text call' }, record ? brief(record.value) : '–')];
+
+/** Names a job in a confirmation. @param {{ id: string }} job @param {JobRecord | null} record */
+function nameOfJob({ id }, record) {
+  const call = [taskOf(record), record?.value].filter((part) => typeof part === 'string' && part !== '').join(' ');
+  return `The job at ${id.split('.').slice(1, 3).join(':')}` + (call && ` (${clip(call, 200)})`);
+}
 
 /** @param {Parts[]} parts */
 function openDialog(...parts) {
@@ -26,7 +41,13 @@ function confirmChange(action, effect, change) {
   const result = h('div', { role: 'status' });
   const apply = () => {
     confirmed.disabled = true;
-    change().then(closeDialog, (error) => show(result, h('p', { class: 'note' }, reasonOf(error))));
+    change().then(
+      () => result.isConnected && closeDialog(), // by now, the dialog may show something else
+      (error) => {
+        show(result, h('p', { class: 'note' }, reasonOf(error)));
+        confirmed.disabled = false;
+      },
+    );
   };
   const confirmed = button(action, apply, { class: 'go' });
   const buttons = h('p', { class: 'buttons' }, confirmed, button('Close', closeDialog, { autofocus: true }));
@@ -35,31 +56,37 @@ function confirmChange(action, effect, change) {
 
 /** Shows the jobs of one queue in one topic. */
 class JobList {
-  /** @param {string} group @param {string} topic */
-  constructor(group, topic) {
+  /** @param {string} group @param {string} topic @param {URLSearchParams} wanted */
+  constructor(group, topic, wanted) {
     this.queue = { group, topic };
-    this.after = '';
+    this.filter = { state: wanted.get('state') ?? '', contains: wanted.get('contains') ?? '' };
+    this.after = wanted.get('after') ?? '';
     this.asked = 0;
     this.dueAt = 0; // of the next periodic refresh
     /** @type {JobPage | undefined} */
     this.page = undefined;
-    this.state = h(
+    const state = h(
       'select',
-      { name: 'state', 'aria-label': 'State', onchange: () => this.turnTo('') },
+      { name: 'state', 'aria-label': 'State', onchange: () => this.turnTo('', { state: state.value }) },
       h('option', { value: '' }, 'all unfinished'),
-      ['delayed', 'waiting', 'running', 'dead'].map((state) => h('option', {}, state)),
+      ['delayed', 'waiting', 'running', 'dead'].map((name) => h('option', { selected: name === this.filter.state }, name)),
     );
-    const id = h('input', { name: 'job', placeholder: 'Look up a job ID', 'aria-label': 'Job ID', required: true });
+    const hint = 'Task, argument or job ID';
+    const search = h('input', { type: 'search', name: 'job', placeholder: hint, 'aria-label': hint, value: this.filter.contains });
     const lookUp = (/** @type {Event} */ event) => {
       event.preventDefault();
-      void this.describe(id.value.trim());
+      const text = search.value.trim();
+      if (/^(\d+:\d+|[\w-]{22}(\.\d+){2}\S*)$/.test(text)) void this.describe(text);
+      else this.turnTo('', { contains: text });
     };
-    this.list = h('div');
+    const job = wanted.get('job');
+    if (job) void this.describe(job);
+    this.list = h('div', { class: 'list' });
     this.node = h(
       'section',
       { class: 'jobs' },
       h('h2', {}, 'Jobs in ', visible(topic)),
-      h('form', { class: 'buttons', onsubmit: lookUp }, this.state, id),
+      h('form', { class: 'buttons', onsubmit: lookUp }, state, search),
       this.list,
     );
   }
@@ -68,10 +95,9 @@ class JobList {
     if (performance.now() >= this.dueAt) void this.load();
   }
 
-  /** @param {string} after the ID of the last job of the previous page */
-  turnTo(after) {
-    this.after = after;
-    void this.load();
+  /** @param {string} after the ID of the last job of the previous page @param {Record<string, string>} [change] of the filter */
+  turnTo(after, change = {}) {
+    location.hash = link('group', this.queue.group, { topic: this.queue.topic, ...this.filter, ...change, after });
   }
 
   async load() {
@@ -80,31 +106,34 @@ class JobList {
     this.dueAt = Infinity;
     let parts;
     try {
-      const wanted = { ...this.queue, after: this.after, limit: kJobsPerPage };
-      if (this.state.value === 'dead') {
-        parts = this.showDeadPage(await ask('dead', wanted));
-      } else {
-        const page = await ask('jobs', { ...wanted, state: this.state.value });
-        if (mine === this.asked) this.page = page;
-        parts = this.showPage(page);
+      const { state, contains } = this.filter;
+      const wanted = { ...this.queue, contains, after: this.after, limit: kJobsPerPage };
+      const page = await (state === 'dead' ? ask('dead', wanted) : ask('jobs', { ...wanted, state }));
+      if (page.jobs.length === 0 && !page.more && this.after !== '' && contains === '') {
+        this.after = ''; // the later jobs are gone, or the job before them has moved to the end
+        return void this.load();
       }
+      if (mine === this.asked) this.page = page;
+      parts = state === 'dead' ? this.showDeadPage(page) : this.showPage(page);
     } catch (error) {
       parts = h('p', { class: 'note' }, reasonOf(error));
     }
     if (mine !== this.asked) return; // superseded by a newer request
     // Counting a long queue is expensive, so spend at most a tenth of the time on it.
-    this.dueAt = begun + 10 * (performance.now() - begun);
+    this.dueAt = begun + Math.min(10 * (performance.now() - begun), kMaxRefreshPause_ms);
     show(this.list, parts);
   }
 
   /** @param {JobPage} page @returns {Parts} */
-  showPage({ counts, jobs, more, writable }) {
+  showPage(page) {
+    const { counts, jobs, writable } = page;
     const rows = jobs.map((job) =>
       h(
         'tr',
         { 'data-id': job.id },
         h('td', {}, this.linkTo(job)),
-        h('td', { class: 'num' }, job.state),
+        callCells(job.record),
+        h('td', {}, job.state),
         h('td', { class: 'num' }, job.tries),
         h('td', { class: 'num' }, job.due_ms === null ? '–' : clock(job.due_ms)),
         h(
@@ -118,11 +147,11 @@ class JobList {
     );
     return [
       h('p', { class: 'counts' }, `${digits(counts.delayed)} delayed, ${digits(counts.waiting)} waiting, ${digits(counts.running)} running`),
-      rows.length > 0 && table(['job', 'state', 'tries', 'due ' + kInZone, ''], rows),
+      rows.length > 0 && table(['job', 'task', 'arguments', 'state', 'tries', 'due ' + kInZone, ''], rows),
       h(
         'p',
         { class: 'buttons' },
-        this.pageButtons(jobs, more),
+        this.pageButtons(page),
         button('Purge…', () => this.purge(), { class: 'purge', disabled: !writable || counts.delayed + counts.waiting === 0 }),
         !writable && h('span', { class: 'dim' }, 'This console cannot change the log. Use eventlog queue cancel or purge.'),
       ),
@@ -130,7 +159,8 @@ class JobList {
   }
 
   /** @param {DeadJobPage} page @returns {Parts} */
-  showDeadPage({ count, jobs, more, writable }) {
+  showDeadPage(page) {
+    const { count, jobs, writable } = page;
     /** @param {string} which @param {{ id: string } | { all: string }} selected @param {string} suffix */
     const actions = (which, selected, suffix) => [
       button(`Retry${suffix}…`, () => this.confirm('Retry', `${which} will run again.`, () => ask('retry', { ...this.queue, ...selected })), {
@@ -143,36 +173,37 @@ class JobList {
         disabled: !writable || count === 0,
       }),
     ];
-    const firstLine = (/** @type {Bytes | undefined} */ text) => (typeof text === 'string' ? visible(text.split('\n')[0]?.slice(0, 80) ?? '') : '–');
     const rows = jobs.map((job) =>
       h(
         'tr',
         { 'data-id': job.id },
         h('td', {}, this.linkTo(job)),
-        h('td', {}, firstLine(job.letter.headers.find(([name]) => name === 'task')?.[1])),
+        callCells(job.letter),
         h('td', { class: 'num' }, job.tries),
         h('td', {}, firstLine(job.reason)),
-        h('td', {}, button('Details', () => this.describeDead(job), { class: 'details' }), ' ', actions(`The job at ${job.partition}:${job.offset}`, { id: job.id }, '')),
+        h('td', {}, button('Details', () => this.describeDead(job), { class: 'details' }), ' ', actions(nameOfJob(job, job.letter), { id: job.id }, '')),
       ),
     );
     return [
       h('p', { class: 'counts' }, `${digits(count)} dead`),
-      rows.length > 0 && table(['job', 'task', 'tries', 'reason', ''], rows),
+      rows.length > 0 && table(['job', 'task', 'arguments', 'tries', 'reason', ''], rows),
       h(
         'p',
         { class: 'buttons' },
-        this.pageButtons(jobs, more),
+        this.pageButtons(page),
         actions(`All dead jobs in ${this.queue.topic}, currently ${digits(count)},`, { all: 'true' }, ' all'),
         !writable && h('span', { class: 'dim' }, 'This console cannot change the log. Use eventlog queue retry or discard.'),
       ),
     ];
   }
 
-  /** @param {{ id: string }[]} jobs @param {boolean} more @returns {Parts} */
-  pageButtons(jobs, more) {
+  /** @param {JobPage | DeadJobPage} page @returns {Parts} */
+  pageButtons({ jobs, more, last }) {
+    const isSearch = this.filter.contains !== '';
     return [
+      isSearch && jobs.length === 0 && h('span', { class: 'dim' }, more ? 'No match so far.' : this.after ? 'No further match.' : 'No match.'),
       this.after !== '' && button('First page', () => this.turnTo('')),
-      more && button('Next page', () => this.turnTo(jobs.at(-1)?.id ?? ''), { class: 'next' }),
+      more && button(isSearch ? 'Search on' : 'Next page', () => this.turnTo(last), { class: 'next' }),
     ];
   }
 
@@ -183,7 +214,7 @@ class JobList {
       h('pre', {}, visible(id)),
       [h('h2', {}, 'Reason'), whole(reason)],
       details !== '' && [h('h2', {}, 'Details'), whole(details)],
-      [h('h2', {}, 'Value'), whole(letter.value)],
+      [h('h2', {}, taskOf(letter) ? firstLine(taskOf(letter)) : 'Value'), whole(letter.value)],
       h('p', { class: 'buttons' }, button('Close', closeDialog)),
     );
   }
@@ -203,6 +234,7 @@ class JobList {
       const due = job.due_ms !== null && `, due ${dayAndTime(job.due_ms)} ${kInZone}`;
       parts = [
         h('p', {}, this.linkTo(job), ': ', job.state, job.tries > 0 && ', delivered ' + several(job.tries, 'time'), due),
+        job.record && [h('h2', {}, taskOf(job.record) ? firstLine(taskOf(job.record)) : 'Value'), whole(job.record.value)],
         job.outcome !== '' && [h('h2', {}, 'Outcome'), whole(job.outcome)],
       ];
     } catch (error) {
@@ -212,9 +244,9 @@ class JobList {
   }
 
   /** @param {Job} job */
-  cancel({ id, partition, offset }) {
-    const question = `The job at ${partition}:${offset} will never be delivered to this queue's workers.`;
-    this.confirm('Cancel job', question, () => ask('cancel', { ...this.queue, id }));
+  cancel(job) {
+    const question = `${nameOfJob(job, job.record)} will never be delivered to this queue's workers.`;
+    this.confirm('Cancel job', question, () => ask('cancel', { ...this.queue, id: job.id }));
   }
 
   purge() {

@@ -5,18 +5,22 @@
  *   key: Bytes, value: Bytes, headers: [Bytes, Bytes][], cut?: number, key_bytes?: number, value_bytes?: number }} LogRecord
  *   `cut`: bytes omitted from the start of a truncated value; `key_bytes` and `value_bytes` are the full sizes
  * @typedef {{ records: LogRecord[], seen: string, searched: number, older: number, newer: number }} Answer
- * @typedef {{ name: string, behind: number | null, partitions: { partition: number, next: number, behind: number }[] }} Reader
+ * @typedef {{ name: string, behind: number | null, queue?: boolean,
+ *   partitions: { partition: number, next: number, behind: number }[] }} Reader
  * @typedef {{ name: string, partitions: [number, number][], groups: Reader[], gaps?: boolean }} Topic
  *   `gaps`: some offsets may have no record, so counts of records are upper bounds
- * @typedef {{ topic: string, partition: number, next: number | null, behind: number, consumer: string }} Place
- *   `next`: null where the group has committed nothing
+ * @typedef {{ topic: string, partition: number, next: number | null, behind: number, consumer: string, lost?: number }} Place
+ *   `next`: null where the group has committed nothing; `lost`: offsets that were deleted before the group read them
  * @typedef {{ name: string, active: boolean | null, consumers: number, behind: number | null, partitions: Place[],
- *   queue?: boolean }} Group
+ *   queue?: boolean, dead?: number | null }} Group
  *   `active`: null in a read-only log, where the consumers are unknown; `queue`: it is a share group
- * @typedef {{ name: string, topic?: Topic, group?: Group, stores?: string[],
+ *   `dead`: its dead jobs, or null if they cannot be counted
+ * @typedef {{ name: string, kind: string, state: string, since_ms: number, error: string,
+ *   records: { topic: string, partition: number, offset: number, tries: number }[] }} Runner
+ * @typedef {{ name: string, writable: boolean, stuck: Runner[], topic?: Topic, group?: Group, stores?: string[],
  *   topics: { all: number, found: number, records: number, end: number, gaps?: boolean,
  *     shown: { name: string, records: number, end: number, gaps?: boolean }[] },
- *   groups: { all: number, found: number, shown: { name: string, behind: number | null, active: boolean | null }[] } }} Log
+ *   groups: { all: number, found: number, shown: { name: string, behind: number | null, dead?: number | null }[] } }} Log
  */
 
 // --- Server requests and URLs
@@ -47,7 +51,9 @@ function link(kind, name, wanted = {}) {
 
 function here() {
   const [path = '', query = ''] = location.hash.slice(2).split('?');
-  const [kind = '', name = ''] = path.split('/').map(decodeURIComponent);
+  // Unlike decodeURIComponent, this accepts a stray percent sign.
+  const decode = (/** @type {string} */ part) => new URLSearchParams('=' + part.replace(/[+&]/g, encodeURIComponent)).get('') ?? '';
+  const [kind = '', name = ''] = path.split('/').map(decode);
   return { kind: kind || 'topic', name, wanted: new URLSearchParams(query) };
 }
 
@@ -56,9 +62,12 @@ function here() {
 /** @type {Log} */
 let log = {
   name: '',
+  writable: false,
+  stuck: [],
   topics: { all: 0, found: 0, records: 0, end: 0, shown: [] },
   groups: { all: 0, found: 0, shown: [] },
 };
+let problem = ''; // why `log` is out of date
 let fetchCount = 0;
 /** @type {Map<string, { at: number, value: number }[]>} */
 const past = new Map();
@@ -71,6 +80,12 @@ function speed(what) {
   const seen = (past.get(what) ?? []).slice(-5);
   const [first, last] = [seen[0], seen.at(-1)];
   return first && last && last.at > first.at ? (1000 * (last.value - first.value)) / (last.at - first.at) : 0;
+}
+
+/** Whether a series has fallen more than once lately, unlike after a single change. @param {string} what */
+function isFalling(what) {
+  const values = (past.get(what) ?? []).slice(-5).map(({ value }) => value);
+  return values.filter((value, i) => value < (values[i - 1] ?? -1)).length > 1;
 }
 
 const kCountHint = 'Counted by offsets: compacted records, transaction markers and records skipped by a repair are included';
@@ -95,8 +110,15 @@ async function fetchLog(wanted) {
   showList();
 }
 
-/** @param {string} problem empty if connected */
-function showState(problem) {
+/** Says why `log` lacks a topic or group. @param {string} what */
+const whyMissing = (what) => (problem ? `This ${what} cannot be shown: ${problem}.` : `This ${what} does not exist.`);
+
+/** @param {number | null | undefined} dead */
+const deadCount = (dead) => dead !== undefined && h('b', { class: 'late' }, dead === null ? 'dead jobs unknown' : digits(dead) + ' dead');
+
+/** @param {string} reason empty if connected */
+function showState(reason) {
+  problem = reason;
   $('state').className = problem && 'lost';
   show($('state'), problem || 'connected');
 }
@@ -141,12 +163,14 @@ function showList() {
       'group',
       group.name,
       h('span', { class: lateClass(group.behind) }, spark(values('group ' + group.name))),
-      h('span', { class: 'num ' + lateClass(group.behind) }, lateness(group.behind)),
+      deadCount(group.dead),
+      (group.dead === undefined || group.behind !== 0) && h('span', { class: 'num ' + lateClass(group.behind) }, lateness(group.behind)),
     ),
   );
   show(
     $('list'),
     entry('topic', '', showCount(log.topics)),
+    log.stuck.length > 0 && [h('h2', {}, 'Stuck'), log.stuck.map((runner) => entry('group', runner.name, h('b', { class: 'late' }, runner.state)))],
     log.stores && [h('h2', {}, 'Event stores'), log.stores.map((store) => entry('store', store))],
     ...list('Topics', log.topics, topics),
     ...list('Groups', log.groups, groups),

@@ -78,10 +78,12 @@ function showReaders(topic) {
   );
 }
 
-/** Shows the position of each group relative to the record. @param {LogRecord} record @returns {Parts[]} */
-function showReadersOf(record) {
+/** Shows the position of each group relative to the record. @param {LogRecord} record @param {Map<string, string>} jobs @returns {Parts[]} */
+function showReadersOf(record, jobs) {
   const topic = log.topic?.name === record.topic ? log.topic : undefined;
-  return (topic?.groups ?? []).map(({ name, partitions }, i) => {
+  return (topic?.groups ?? []).map(({ name, partitions, queue }, i) => {
+    const href = link('group', name, queue ? { topic: record.topic, job: record.partition + ':' + record.offset } : {});
+    if (queue) return h('a', { href, style: groupColor(i) }, visible(name), ' ', h('span', { class: 'dim' }, 'job: ', jobs.get(name) ?? '…'));
     const next = partitions.find(({ partition }) => partition === record.partition)?.next;
     const before = record.offset - (next ?? 0);
     const isPast = before < 0; // also true if the group started after the record and never read it
@@ -95,7 +97,7 @@ function showReadersOf(record) {
             : `has not read it: ${atMost(record.topic)}${several(before, 'record')} ${before === 1 ? 'comes' : 'come'} before it`;
     return h(
       'a',
-      { href: link('group', name), style: groupColor(i) },
+      { href, style: groupColor(i) },
       visible(name),
       ' ',
       h('span', { class: isPast ? 'dim' : 'late' }, text),

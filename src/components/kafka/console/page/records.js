@@ -1,15 +1,12 @@
-// The live record list of one topic or all topics, newest first.
+// The live record list of one topic or all topics, newest first. Pages are added only at its ends. Sorting them in by
+// timestamp would put records where the user has already scrolled past.
 
 const kMaxRows = 1500; // with more rows than this, the list is reloaded with the newest records
 const kMaxWaiting = 1000; // maximum number of new records to buffer while the user is reading
 const kPause_ms = 200; // pause between polls for new records; faster updates would be unreadable
 
-/** Compares in the server's sort order. @param {LogRecord} a @param {LogRecord} b */
-const isNewer = (a, b) =>
-  (a.timestamp_ms - b.timestamp_ms ||
-    Number(a.topic < b.topic) - Number(a.topic > b.topic) ||
-    b.partition - a.partition ||
-    a.offset - b.offset) > 0;
+/** Returns the log and the partitions that a cursor covers. @param {string} seen */
+const partsOf = (seen) => seen.split(' ').map((part) => part.replace(/:\d+-\d+$/, ''));
 
 /** @param {number} ms */
 const sleep = (ms) => new Promise((wake) => setTimeout(wake, ms));
@@ -29,7 +26,7 @@ class RecordsView {
     this.isFiltered = wanted.has('key') || wanted.has('contains');
     this.search = this.query.contains ? searchFor(this.query.contains) : undefined;
     const time = wanted.get('time');
-    this.place = { offset: wanted.get('offset'), time_ms: time && Date.parse(time) };
+    this.place = { offset: wanted.get('offset'), time_ms: time && Math.max(0, Date.parse(time) || 0) };
     this.hasPlace = wanted.has('offset') || wanted.has('time');
     this.isLive = !this.hasPlace;
     this.seen = ''; // the server's cursor; empty starts a new search
@@ -38,7 +35,7 @@ class RecordsView {
     this.rows = [];
     /** @type {LogRecord[]} */
     this.waiting = []; // new records that are buffered, not shown, while the user is reading
-    /** @type {{ record: LogRecord, row: HTMLElement, detail: HTMLElement, readers: HTMLElement } | undefined} */
+    /** @type {{ record: LogRecord, row: HTMLElement, detail: HTMLElement, readers: HTMLElement, jobs: Map<string, string> } | undefined} `jobs`: its state in each queue */
     this.opened = undefined;
     this.wantsNewer = false; // whether to load more records after the requested offset or time
     this.pointed = 0; // when the pointer last moved over the records
@@ -46,6 +43,7 @@ class RecordsView {
     this.interrupt = new AbortController(); // interrupts the wait in `run`
 
     this.head = h('div');
+    this.missing = h('div', { role: 'status' });
     this.body = h('tbody');
     this.rest = h('div', { class: 'rest', role: 'status' });
     this.news = h('div', { class: 'news', role: 'status' });
@@ -59,6 +57,7 @@ class RecordsView {
     $('main').replaceChildren(
       this.head,
       this.form,
+      this.missing,
       h('table', { class: 'records', onpointermove }, h('thead', {}, h('tr', {}, heads)), this.body),
       this.rest,
     );
@@ -69,7 +68,7 @@ class RecordsView {
 
   makeForm() {
     const search = (/** @type {string} */ name, /** @type {string} */ hint, /** @type {string} */ title) => {
-      const value = this.wanted.get(name) ?? '';
+      const value = this.wanted.get(name === 'search' ? 'contains' : name) ?? '';
       const oninput = (/** @type {Event} */ event) => {
         const isCleared = value !== '' && /** @type {HTMLInputElement} */ (event.target).value === '';
         if (isCleared) this.go({});
@@ -86,6 +85,11 @@ class RecordsView {
       h('option', { value: i, selected: this.wanted.get('partition') === String(i) }, 'Partition ' + i),
     );
     const onchange = () => this.go({});
+    const onblur = (/** @type {Event} */ event) => {
+      const { value } = /** @type {HTMLInputElement} */ (event.target);
+      const isChanged = !Object.is(Date.parse(value), Date.parse(this.wanted.get('time') ?? ''));
+      if (isChanged && !this.isGone) this.go({});
+    };
     const onsubmit = (/** @type {Event} */ event) => {
       event.preventDefault();
       this.go({});
@@ -93,7 +97,7 @@ class RecordsView {
     return h(
       'form',
       { class: 'filter', onsubmit },
-      search('contains', 'Search text  /', 'Only records that contain this text in their key, value or headers'),
+      search('search', 'Search text  /', 'Only records that contain this text in their key, value or headers'),
       search('key', 'Key', 'Only records with exactly this key'),
       partitions > 1 &&
         h('select', { name: 'partition', 'aria-label': 'Partition', onchange }, h('option', { value: '' }, 'All partitions'), options),
@@ -104,7 +108,7 @@ class RecordsView {
         'aria-label': 'Show the records at this time ' + kInZone,
         title: 'Show the records at this time ' + kInZone,
         value: this.wanted.get('time'),
-        onchange,
+        onblur, // `change` fires with each digit
       }),
       h('button', { hidden: true }), // lets the Enter key submit
       this.pause,
@@ -114,8 +118,8 @@ class RecordsView {
 
   /** Navigates to the form's filter. @param {Record<string, string>} change overrides fields of the form */
   go(change) {
-    const fields = Object.fromEntries(/** @type {[string, string][]} */ ([...new FormData(this.form)]));
-    const hash = link('topic', this.name, { ...fields, ...change });
+    const { search = '', ...fields } = Object.fromEntries(/** @type {[string, string][]} */ ([...new FormData(this.form)]));
+    const hash = link('topic', this.name, { contains: search.trim(), ...fields, ...change });
     if (hash === (location.hash || '#/')) void route();
     else location.hash = hash;
   }
@@ -148,7 +152,7 @@ class RecordsView {
       try {
         if (this.seen === '' && this.hasPlace) await this.findPlace();
         else if (this.seen === '' || this.wantsOlder()) await this.loadOlder();
-        else if (this.wantsNewer) {
+        else if (this.wantsNewer || this.searchesNewer()) {
           this.wantsNewer = false;
           await this.load({});
         } else if (this.isLive && this.waiting.length < kMaxWaiting) {
@@ -161,6 +165,17 @@ class RecordsView {
         await sleep(2000);
       }
     }
+  }
+
+  // A search from a time covers the newer records too, until it has filled the screen.
+  searchesNewer() {
+    return this.isFiltered && this.hasPlace && this.left.newer > 0 && this.rows.length < 50;
+  }
+
+  clear() {
+    this.rows = [];
+    this.opened = undefined;
+    this.body.replaceChildren();
   }
 
   wantsOlder() {
@@ -180,18 +195,20 @@ class RecordsView {
     /** @type {Answer} */
     const answer = await ask('records', { ...this.query, ...parameters }, this.seen, signal);
     if (this.isGone) return;
+    const parts = new Set(partsOf(answer.seen));
+    if (!isFirst && !partsOf(this.seen).every((part) => parts.has(part))) {
+      this.seen = ''; // a topic has been deleted, and perhaps created again
+      this.waiting = [];
+      return;
+    }
     this.seen = answer.seen;
     const { older, newer } = answer;
     this.left = { older, newer, searched: answer.searched + (isFirst ? 0 : this.left.searched) };
-    if (isFirst) {
-      this.rows = [];
-      this.opened = undefined;
-      this.body.replaceChildren();
-    }
+    if (isFirst) this.clear();
     if (this.isLive && !parameters['older']) {
       this.waiting.unshift(...answer.records);
       this.release(false);
-    } else this.insert(answer.records, false);
+    } else this.insert(answer.records, parameters['older'] ? this.rows.length : 0, false);
     this.showRest();
   }
 
@@ -203,7 +220,10 @@ class RecordsView {
     const isBehind = (/** @type {LogRecord} */ record) =>
       offset === null ? record.timestamp_ms >= Number(time_ms) : record.offset >= Number(offset);
     const found = this.rows.findLast(({ record }) => isBehind(record));
-    if (!found) return;
+    const isMissing = offset !== null && found?.record.offset !== Number(offset);
+    const why = 'This record no longer exists, or there never was one at offset ' + offset + '.';
+    show(this.missing, isMissing && h('p', { class: 'note' }, why));
+    if (!found || isMissing) return;
     found.row.classList.add('here');
     if (offset !== null) this.open(found.record, found.row);
     found.row.scrollIntoView({ block: 'center' });
@@ -211,15 +231,12 @@ class RecordsView {
 
   // --- Rendering
 
-  /** @param {LogRecord[]} records newest first, like the rows @param {boolean} areNew */
-  insert(records, areNew) {
-    let at = 0;
-    for (const record of records) {
-      for (let row = this.rows[at]; row && isNewer(row.record, record); row = this.rows[at]) ++at;
-      const row = this.makeRow(record, areNew);
-      this.body.insertBefore(row, this.rows[at]?.row ?? null);
-      this.rows.splice(at, 0, { record, row });
-    }
+  /** @param {LogRecord[]} records newest first, like the rows @param {number} at @param {boolean} areNew */
+  insert(records, at, areNew) {
+    const added = records.map((record) => ({ record, row: this.makeRow(record, areNew) }));
+    const next = this.rows[at]?.row ?? null;
+    for (const { row } of added) this.body.insertBefore(row, next);
+    this.rows.splice(at, 0, ...added);
   }
 
   // Whether the user appears to be reading, in which case the rows must not move.
@@ -233,7 +250,7 @@ class RecordsView {
     if (this.waiting.length > 0 && (isWanted || !this.isRead())) {
       if (this.waiting.length + this.rows.length > kMaxRows || this.left.newer > kMaxWaiting) {
         this.seen = ''; // too many rows: reload only the newest; older ones load on scrolling
-      } else this.insert(this.waiting.sort((a, b) => (isNewer(a, b) ? -1 : 1)), true);
+      } else this.insert(this.waiting, 0, true);
       this.waiting = [];
       this.wake();
     }
@@ -243,7 +260,7 @@ class RecordsView {
       $('main').scrollTo(0, 0);
     };
     const text = several(count, 'new record') + (count >= kMaxWaiting ? ' or more' : '');
-    if (this.isLive) show(this.news, count > 0 && button(text, read, { class: 'go' }));
+    if (!this.hasPlace) show(this.news, count > 0 && button(text, read, { class: 'go' }));
   }
 
   showRest() {
@@ -251,11 +268,14 @@ class RecordsView {
     const isEmpty = this.rows.length === 0 && this.waiting.length === 0;
     const bound = atMost(this.name);
     const progress = 'Searched ' + several(searched, 'record');
+    const left = older + (this.hasPlace ? newer : 0);
+    const where = this.query.partition === null ? '' : ' in partition ' + this.query.partition;
+    const nothing = ` and found nothing${where}.` + (this.query.key ? ' Keys are case-sensitive.' : '');
     const text = this.isFiltered
-      ? progress + (older > 0 ? `, ${bound}${digits(older)} are left.` : isEmpty ? ' and found nothing.' + (this.query.key ? ' Keys are case-sensitive.' : '') : '.')
+      ? progress + (left > 0 ? `, ${bound}${digits(left)} are left.` : isEmpty ? nothing : '.')
       : older > 0
         ? 'More…'
-        : isEmpty && 'No records yet.';
+        : isEmpty && `No records${where} yet.`;
     show(this.rest, text);
     if (!this.hasPlace) return;
     const read = () => {
@@ -304,7 +324,7 @@ class RecordsView {
     const detail = h('tr', { class: 'detail' }, cell);
     row.after(detail);
     row.setAttribute('aria-expanded', 'true');
-    this.opened = { record, row, detail, readers };
+    this.opened = { record, row, detail, readers, jobs: new Map() };
     void refresh(); // fetch the groups that consume its topic
     if (record.cut === undefined) return;
     const { topic, partition, offset } = record;
@@ -312,7 +332,20 @@ class RecordsView {
       .then((/** @type {Answer} */ { records: [all] }) => {
         if (all?.offset === offset) cell.replaceChildren(h('div', {}, this.describe(all, readers)));
       })
-      .catch(fail);
+      .catch((error) => cell.prepend(h('p', { class: 'note' }, 'Cannot load the whole record: ', reasonOf(error))));
+  }
+
+  // An offset does not tell whether a queue has finished a job, so this asks for its state.
+  async showReaders() {
+    const { opened } = this;
+    if (!opened) return;
+    const { topic, partition, offset } = opened.record;
+    for (const { name, queue } of log.topic?.name === topic ? log.topic.groups : []) {
+      if (!queue) continue;
+      const job = await ask('job', { group: name, topic, id: partition + ':' + offset }).catch(() => ({ state: 'unknown' }));
+      opened.jobs.set(name, job.state);
+    }
+    show(opened.readers, ...showReadersOf(opened.record, opened.jobs));
   }
 
   close() {
@@ -326,14 +359,17 @@ class RecordsView {
   describe(record, readers) {
     const { topic, partition, offset, key } = record;
     const itself = link('topic', topic, { partition, offset });
-    const copy = (/** @type {string} */ name, /** @type {() => string} */ text) =>
-      navigator.clipboard && button(name, () => void navigator.clipboard.writeText(text()).catch(fail));
-    const headers = record.headers.map(([name, value]) =>
-      h('tr', {}, h('td', { class: 'text dim' }, brief(name)), h('td', { class: 'text' }, brief(value, this.search))),
-    );
+    const copy = (/** @type {string} */ name, /** @type {() => string} */ text) => {
+      const copied = () => show(node, name + ' ✓');
+      const node = button(name, () => void navigator.clipboard.writeText(text()).then(copied, (error) => show(node, reasonOf(error))));
+      return navigator.clipboard && node;
+    };
+    const full = (/** @type {Bytes} */ bytes) => (typeof bytes === 'string' && bytes.length > 400 ? whole(bytes) : brief(bytes, this.search));
+    const headers = record.headers.map(([name, value]) => h('tr', {}, h('td', { class: 'text dim' }, brief(name)), h('td', { class: 'text' }, full(value))));
     return [
       h('p', { class: 'dim' }, dayAndTime(record.timestamp_ms), ' ', kInZone, ', ', h('a', { href: itself }, visible(topic), ` ${partition}:${offset}`)),
       readers,
+      record.cut !== undefined && h('p', { class: 'dim' }, `This is an excerpt, possibly without headers. The value has ${several(record.value_bytes ?? 0, 'byte')}.`),
       key !== null && [h('h2', {}, 'Key'), whole(key)],
       h('h2', {}, 'Value'),
       whole(record.value),
@@ -364,13 +400,14 @@ class RecordsView {
         'div',
         { class: 'title' },
         h('h1', {}, this.name === '' ? 'Everything' : visible(this.name)),
-        h('span', { class: 'dim', title: kCountHint }, topic || this.name === '' ? state : 'This topic does not exist.'),
+        h('span', { class: 'dim', title: kCountHint }, topic || this.name === '' ? state : whyMissing('topic')),
       ),
       ...(topic ? showPartitions(topic) : []),
     );
+    if (!topic && this.name !== '' && !problem) this.clear();
     show(this.pause, this.isLive ? 'Pause' : 'Live');
     this.pause.classList.toggle('go', !this.isLive);
-    if (this.opened) show(this.opened.readers, ...showReadersOf(this.opened.record));
+    void this.showReaders();
     if (this.isLive) this.release(false);
   }
 }

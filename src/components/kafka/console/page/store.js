@@ -4,7 +4,7 @@
  * @typedef {{ position: number, time_ms: number, stream: Bytes, type: Bytes, schema_version: number, command_id: Bytes,
  *   data: Bytes, data_bytes: number, tags: Bytes[], metadata: [Bytes, Bytes][] }} StoredEvent
  * @typedef {{ stream?: Bytes, tag?: Bytes, position: number, time_ms: number, deadline_ms: number, state: string }} Erasure
- * @typedef {{ head: number, unfinished_erasures: number, overdue_erasures: number, erasures: Erasure[], writable: boolean,
+ * @typedef {{ head: number, unfinished_erasures: number, overdue_erasures: number, erasures: Erasure[], more: boolean, writable: boolean,
  *   subscriptions: { name: string, checkpoint: number, lag: number }[] }} Store
  */
 
@@ -50,15 +50,15 @@ class StoreView {
     this.dueAt = Infinity;
     try {
       /** @type {Store} */
-      const store = await ask('store', { store: this.name });
+      const store = await ask('store', { store: this.name, before: this.tab === 'erasures' ? this.wanted['before'] : null });
       const overdue = store.overdue_erasures > 0 && h('span', { class: 'late' }, `, ${digits(store.overdue_erasures)} overdue`);
       show(this.summary, `head ${digits(store.head)}, ${several(store.unfinished_erasures, 'unfinished erasure')}`, overdue);
       show(this.content, await this.showTab(store));
     } catch (error) {
       show(this.content, h('p', { class: 'note' }, reasonOf(error)));
     }
-    // Listing names reads the whole store, so spend at most a fiftieth of the time on it.
-    this.dueAt = begun + 50 * (performance.now() - begun);
+    // Listing names reads the whole store, so pause for fifty times as long as it took, within a limit.
+    this.dueAt = begun + Math.min(50 * (performance.now() - begun), kMaxRefreshPause_ms);
   }
 
   /** @param {Store} store @returns {Promise<Parts>} */
@@ -66,7 +66,7 @@ class StoreView {
     if (this.tab === 'events') return this.showEvents(store.writable);
     if (this.tab === 'projections') {
       const rows = store.subscriptions.map(({ name, checkpoint, lag }) =>
-        rowOf(h('a', { href: link('group', name) }, visible(name)), digits(checkpoint), h('span', { class: lateClass(lag) }, lateness(lag))),
+        rowOf(h('a', { href: link('group', name) }, visible(name)), digits(checkpoint), h('span', { class: lateClass(lag), title: 'Counted by positions, some of which hold no event' }, lag > 0 && 'at most ', lateness(lag))),
       );
       return rowsOrNone(['projection', 'checkpoint', 'lag'], rows);
     }
@@ -74,7 +74,9 @@ class StoreView {
       const rows = store.erasures.map(({ stream, tag, time_ms, deadline_ms, state }) =>
         rowOf([tag ? 'tag ' : 'stream ', brief(tag ?? stream ?? '')], clock(time_ms), clock(deadline_ms), h('span', { class: state === 'overdue' && 'late' }, state)),
       );
-      return rowsOrNone(['newest erasures', 'time ' + kInZone, 'deadline', 'state'], rows);
+      const older = link('store', this.name, { tab: this.tab, before: store.erasures.at(-1)?.position });
+      const next = store.more && h('a', { class: 'next', href: older }, 'Older');
+      return [rowsOrNone(['erasure', 'time ' + kInZone, 'deadline', 'state'], rows), h('p', { class: 'buttons' }, next)];
     }
     return this.showNames();
   }
@@ -99,9 +101,11 @@ class StoreView {
 
   /** @param {boolean} writable @returns {Promise<Parts>} */
   async showEvents(writable) {
-    const { stream, tag, type, before } = this.wanted;
+    const { stream, tag, type, before, after, order } = this.wanted;
+    const filter = { stream, tag, type };
     /** @type {{ events: StoredEvent[], more: boolean }} */
-    const { events, more } = await ask('events', { store: this.name, stream, tag, type, before });
+    const { events, more } = await ask('events', { store: this.name, ...filter, before, after, order });
+    const count = stream && (await ask('count', { store: this.name, ...filter })).count;
     const rows = events.map((event) =>
       rowOf(
         button(digits(event.position), () => void this.describe(event.position), { class: 'details' }),
@@ -109,18 +113,23 @@ class StoreView {
         this.linkTo('stream', event.stream),
         this.linkTo('type', event.type),
         event.tags.map((each) => [this.linkTo('tag', each), ' ']),
+        event.command_id === '' ? '–' : brief(event.command_id),
         brief(event.data, undefined, event.data_bytes),
       ),
     );
-    const older = link('store', this.name, { stream, tag, type, before: events.at(-1)?.position });
+    const isForward = order === 'oldest';
+    const next = link('store', this.name, { ...filter, order, [isForward ? 'after' : 'before']: events.at(-1)?.position });
+    const reversed = link('store', this.name, { ...filter, order: isForward ? null : 'oldest' });
     const isErasable = rows.length > 0 && !type && !stream !== !tag;
     return [
-      rowsOrNone(['position', 'time ' + kInZone, 'stream', 'type', 'tags', 'data'], rows),
+      rowsOrNone(['position', 'time ' + kInZone, 'stream', 'type', 'tags', 'command', 'data'], rows),
       h(
         'p',
         { class: 'buttons' },
-        more && h('a', { class: 'next', href: older }, 'Older'),
-        isErasable && button('Erase…', () => this.erase(), { class: 'erase', disabled: !writable }),
+        count > 0 && several(count, 'event'),
+        more && h('a', { class: 'next', href: next }, isForward ? 'Newer' : 'Older'),
+        rows.length > 1 && h('a', { class: 'order', href: reversed }, isForward ? 'Newest first' : 'Oldest first'),
+        isErasable && button('Erase…', () => void this.erase().catch(fail), { class: 'erase', disabled: !writable }),
         isErasable && !writable && h('span', { class: 'dim' }, 'This console cannot change the log. Use eventlog events erase.'),
       ),
     ];
@@ -146,9 +155,10 @@ class StoreView {
     openDialog(h('h1', {}, 'Event ' + digits(position)), parts, h('p', { class: 'buttons' }, button('Close', closeDialog)));
   }
 
-  erase() {
+  async erase() {
     const { stream, tag } = this.wanted;
-    const effect = `All events ${tag ? 'with the tag ' + tag : 'of the stream ' + stream} will be removed from the log. This cannot be undone.`;
+    const { count } = await ask('count', { store: this.name, stream, tag });
+    const effect = `All events ${tag ? 'with the tag ' + tag : 'of the stream ' + stream}, currently ${digits(count)}, will be removed from the log. This cannot be undone.`;
     confirmChange('Erase', effect, () => ask('erase', { store: this.name, stream, tag }).finally(() => void this.load()));
   }
 }

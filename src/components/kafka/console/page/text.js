@@ -63,11 +63,19 @@ function show(parent, ...parts) {
   }
   const fresh = h('div', {}, ...parts);
   if (fresh.innerHTML === parent.innerHTML) return;
-  const focus = parent.contains(document.activeElement) && document.activeElement?.getAttribute('href');
+  const active = document.activeElement;
+  const focus = active && parent.contains(active) && controlName(active);
   parent.replaceChildren(...fresh.childNodes);
   if (!focus) return;
-  for (const each of parent.querySelectorAll('a')) if (each.getAttribute('href') === focus) each.focus();
+  const controls = /** @type {HTMLElement[]} */ ([...parent.querySelectorAll('a, button')]);
+  controls.find((each) => controlName(each) === focus)?.focus({ preventScroll: true });
 }
+
+/** Identifies a link or button across updates. @param {Element} node */
+const controlName = (node) => `${node.closest('[data-id]')?.getAttribute('data-id')} ${node.getAttribute('href') ?? node.textContent}`;
+
+/** Shortens a text, and marks the cut. @param {string} text @param {number} most */
+const clip = (text, most) => (text.length > most ? text.slice(0, most) + '…' : text);
 
 // --- Numbers and times
 
@@ -225,10 +233,10 @@ function brief(bytes, search, size) {
   if (bytes === '') return h('span', { class: 'dim' }, 'empty');
   if (typeof bytes !== 'string') {
     const all = decoded(bytes);
-    return [h('span', { class: 'dim' }, several(size ?? all.length, 'byte') + '  '), hex(all.subarray(0, 32))];
+    return [h('span', { class: 'dim' }, several(size ?? all.length, 'byte') + '  '), hex(all.subarray(0, 32)), all.length > 32 && ' …'];
   }
   const found = search?.exec(bytes);
-  if (!found) return colored(bytes.slice(0, 400));
+  if (!found) return colored(clip(bytes, 400));
   const at = found.index;
   const from = at < 40 ? 0 : at - 20;
   const behind = at + found[0].length;
@@ -236,7 +244,7 @@ function brief(bytes, search, size) {
     from > 0 && '…',
     ...visible(bytes.slice(from, at)),
     h('mark', {}, visible(bytes.slice(at, behind))),
-    ...visible(bytes.slice(behind, behind + 400)),
+    ...visible(clip(bytes.slice(behind), 400)),
   ];
 }
 
@@ -244,8 +252,13 @@ function brief(bytes, search, size) {
 function whole(bytes) {
   if (bytes === null) return h('p', { class: 'dim' }, 'null: a tombstone');
   if (bytes === '') return h('p', { class: 'dim' }, 'empty');
+  const download = () => {
+    const href = URL.createObjectURL(new Blob([typeof bytes === 'string' ? bytes : decoded(bytes)]));
+    h('a', { href, download: 'value' }).click();
+    URL.revokeObjectURL(href);
+  };
   const note = (/** @type {number} */ most, /** @type {number} */ all, /** @type {string} */ what) =>
-    all > most && h('p', { class: 'dim' }, `Showing the first ${digits(most)} of ${several(all, what)}.`);
+    all > most && h('p', { class: 'dim' }, `Showing the first ${digits(most)} of ${several(all, what)}. `, button('Download', download));
   if (typeof bytes !== 'string') {
     const all = decoded(bytes);
     return [h('pre', {}, dump(all)), note(kMaxDumpBytes, all.length, 'byte')];
