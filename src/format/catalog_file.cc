@@ -190,6 +190,11 @@ absl::Status DecodeChanges(std::string_view file, CatalogFile* catalog, CatalogR
 
 }  // namespace
 
+bool IsInternalTopicName(std::string_view name) {
+  return name == "__consumer_offsets" || name == "__share_group_state" ||
+         name == "__transaction_state" || name == "__user_scram_credentials" || name == "__acls";
+}
+
 std::string EncodeCatalog(const CatalogFile& catalog) {
   return EncodeTopics(catalog,
                       catalog.hand_over == HandOver::kNone ? kSmallCatalog : kHandedOverCatalog,

@@ -63,10 +63,10 @@ inline constexpr std::size_t kCatalogProofBytes = 16;
 
 // Returns whether the name is that of an internal topic, which users cannot create. Users may have
 // created any other name, so a new internal topic needs one that CheckTopicName rejects.
+bool IsInternalTopicName(std::string_view name);
+// The same, but without a call for most names.
 inline bool IsReservedTopic(std::string_view name) {
-  return name.starts_with("__") &&
-         (name == "__consumer_offsets" || name == "__share_group_state" ||
-          name == "__transaction_state" || name == "__user_scram_credentials" || name == "__acls");
+  return name.starts_with("__") && IsInternalTopicName(name);
 }
 
 struct CatalogTopic {

@@ -39,6 +39,7 @@ std::string EncodeIndexFile(const IndexFile& index, const HeaderFormat& format, 
   StoreLe(to + 8, index.base_offset);
   StoreLe(to + 16, index.segment_bytes);
   StoreLe(to + 24, static_cast<uint32_t>(index.entries.size()));
+  StoreLe(to + 28, index.leader_epoch);
   StoreLe(to + 32, Hash64(std::string_view(bytes).substr(kIndexHeaderBytes), seed));
   FinishHeader(to, format, seed);
   return bytes;
@@ -52,14 +53,13 @@ absl::StatusOr<IndexFile> DecodeIndexFile(std::string_view bytes, const HeaderFo
   const uint64_t count = LoadLe<uint32_t>(from + 24);
   if (body.size() != count * kIndexEntryBytes)
     return Corrupt(format.name, "the file size does not match its entry count");
-  if (LoadLe<uint32_t>(from + 28) != 0)
-    return Corrupt(format.name, "a reserved header field is not zero");
   if (Hash64(body, seed) != LoadLe<uint64_t>(from + 32)) {
     return Corrupt(format.name, "body checksum mismatch");
   }
   IndexFile index;
   index.base_offset = LoadLe<int64_t>(from + 8);
   index.segment_bytes = LoadLe<int64_t>(from + 16);
+  index.leader_epoch = LoadLe<int32_t>(from + 28);
   index.entries.resize(count);
   ByteReader reader(body);
   for (IndexEntry& entry : index.entries) {

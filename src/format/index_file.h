@@ -1,4 +1,4 @@
-// The offset index and the time index of a rolled segment. Both are sparse and can be rebuilt from
+// The offset index and the time index of a segment. Both are sparse and can be rebuilt from
 // the segment. Readers never trust them: they verify each entry that they use against the batch
 // that it points to.
 //
@@ -6,9 +6,9 @@
 //       4  u16  version        1
 //       6  u16  header_bytes   48
 //       8  i64  base_offset    of the segment
-//      16  i64  segment_bytes  the data file's size; with any other size the index is stale
+//      16  i64  segment_bytes  the size of the indexed data; for a rolled segment, of its file
 //      24  u32  entry_count
-//      28  u32  reserved       0
+//      28  i32  leader_epoch   of the last indexed batch of an active segment; otherwise 0
 //      32  u64  body_hash      over the entries
 //      40  u64  header_hash    over [0, 40)
 //
@@ -44,6 +44,7 @@ struct IndexFile {
   int64_t base_offset = 0;
   int64_t segment_bytes = 0;
   std::vector<IndexEntry> entries;
+  int32_t leader_epoch = 0;
   friend bool operator==(const IndexFile&, const IndexFile&) = default;
 };
 

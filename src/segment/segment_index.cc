@@ -43,6 +43,7 @@ absl::StatusOr<std::vector<IndexEntry>> LoadEntries(FileSystem* file_system,
 void SegmentIndex::Add(const BatchHeader& header, int64_t position) {
   max_timestamp_ms_ = std::max(max_timestamp_ms_, header.max_timestamp_ms);
   newest_offset_ = header.base_offset;
+  newest_epoch_ = header.leader_epoch;
   next_offset_ = header.next_offset();
   end_position_ = position + header.batch_bytes();
   if (indexed_to_ < 0) indexed_to_ = position;  // the first batch needs no index entry
@@ -78,21 +79,24 @@ int64_t SegmentIndex::FindTimestamp(int64_t timestamp_ms) const {
   return reached == times_.begin() ? segment_.base_offset : std::prev(reached)->value;
 }
 
-absl::Status SegmentIndex::Save(FileSystem* file_system, const std::string& partition_directory,
-                                int64_t segment_bytes, uint64_t identity_seed) const {
-  // Make the last time index entry cover the whole segment, so that Load can restore the maximum
-  // timestamp from it.
+// Load restores the maximum timestamp from that entry.
+std::vector<IndexEntry> SegmentIndex::AllTimes() const {
   std::vector<IndexEntry> times = times_;
   if (indexed_to_ >= 0) {
     if (times.empty() || times.back().key < max_timestamp_ms_) times.emplace_back();
     times.back() = {max_timestamp_ms_, newest_offset_};
   }
+  return times;
+}
+
+absl::Status SegmentIndex::Save(FileSystem* file_system, const std::string& partition_directory,
+                                int64_t segment_bytes, uint64_t identity_seed) const {
   EVENTLOG_RETURN_IF_ERROR(
       ReplaceFile(file_system, OffsetIndexPath(partition_directory, segment_),
                   EncodeIndexFile({segment_.base_offset, segment_bytes, offsets_},
                                   kOffsetIndexFormat, identity_seed)));
   return ReplaceFile(file_system, TimeIndexPath(partition_directory, segment_),
-                     EncodeIndexFile({segment_.base_offset, segment_bytes, std::move(times)},
+                     EncodeIndexFile({segment_.base_offset, segment_bytes, AllTimes()},
                                      kTimeIndexFormat, identity_seed));
 }
 
@@ -120,31 +124,47 @@ absl::StatusOr<SegmentIndex> SegmentIndex::Load(FileSystem* file_system,
   return index;
 }
 
-std::string SegmentIndex::EncodeOffsets(uint64_t identity_seed) const {
-  return EncodeIndexFile({segment_.base_offset, end_position_, offsets_}, kOffsetIndexFormat,
-                         identity_seed);
+std::pair<std::string, std::string> SegmentIndex::EncodeActive(uint64_t identity_seed) const {
+  return {EncodeIndexFile({segment_.base_offset, end_position_, offsets_, newest_epoch_},
+                          kOffsetIndexFormat, identity_seed),
+          EncodeIndexFile({segment_.base_offset, end_position_, AllTimes(), newest_epoch_},
+                          kTimeIndexFormat, identity_seed)};
 }
 
 SegmentIndex SegmentIndex::Resume(FileSystem* file_system, const std::string& partition_directory,
                                   const SegmentName& segment, File* data, uint64_t identity_seed,
                                   int64_t limit) {
   SegmentIndex index(segment);
-  auto saved = ReadIndexFile(file_system, OffsetIndexPath(partition_directory, segment),
-                             kOffsetIndexFormat, identity_seed, limit);
-  if (!saved.ok()) return index;
-  std::erase_if(saved->entries, [limit](const IndexEntry& entry) { return entry.value >= limit; });
-  if (saved->entries.empty()) return index;
-  const auto [offset, position] = saved->entries.back();
-  std::vector<StoredBatch> batches;
-  if (position < kSegmentHeaderBytes ||
-      !ReadBatches(data, "", identity_seed, {position, limit, 1, false}, &batches).ok() ||
-      batches.front().header.base_offset != offset) {
+  auto offsets = ReadIndexFile(file_system, OffsetIndexPath(partition_directory, segment),
+                               kOffsetIndexFormat, identity_seed, limit);
+  auto times = ReadIndexFile(file_system, TimeIndexPath(partition_directory, segment),
+                             kTimeIndexFormat, identity_seed, limit);
+  if (!offsets.ok() || !times.ok() || times->entries.empty()) return index;
+  const int64_t end = offsets->segment_bytes;
+  const int64_t position =
+      offsets->entries.empty() ? kSegmentHeaderBytes : offsets->entries.back().value;
+  if (position < kSegmentHeaderBytes || position >= end || end > limit ||
+      times->segment_bytes != end || times->leader_epoch != offsets->leader_epoch) {
     return index;
   }
-  index.is_resumed_ = true;
-  index.offsets_ = std::move(saved->entries);
-  index.end_position_ = index.indexed_to_ = position;
-  index.next_offset_ = offset;
+  std::vector<StoredBatch> batches;
+  if (!ReadBatches(data, "", identity_seed, {position, end, end - position, false}, &batches)
+           .ok()) {
+    return index;
+  }
+  const BatchHeader& last = batches.back().header;
+  if (batches.back().position + last.batch_bytes() != end ||
+      last.base_offset != times->entries.back().value || last.leader_epoch != times->leader_epoch) {
+    return index;
+  }
+  index.offsets_ = std::move(offsets->entries);
+  index.times_ = std::move(times->entries);
+  index.indexed_to_ = position;
+  index.end_position_ = end;
+  index.next_offset_ = last.next_offset();
+  index.newest_offset_ = last.base_offset;
+  index.newest_epoch_ = last.leader_epoch;
+  index.max_timestamp_ms_ = index.times_.back().key;
   return index;
 }
 

@@ -3,14 +3,15 @@
 // files are missing, outdated or corrupt. A lookup returns only a lower bound; the caller verifies
 // it and scans forward.
 //
-// The offset index of an active segment is also saved from time to time, so that the next process
-// need not read the whole segment for its first seek. That file is only a hint: the segment may
-// have been truncated and written again since. A wrong time index would give wrong results, so none
-// is saved.
+// The index of an active segment is also saved from time to time, so that the next process need not
+// read the whole segment for its first seek. The segment may have been truncated and written again
+// since. But an offset and a leader epoch identify a record and all before it, so checking the last
+// indexed batch is enough.
 #pragma once
 
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -45,13 +46,12 @@ class SegmentIndex {
   int64_t max_timestamp_ms() const { return max_timestamp_ms_; }
   // The index covers the data file up to this position.
   int64_t end_position() const { return end_position_; }
-  // Whether the index comes from Resume. If so, only FindOffset and EncodeOffsets may be used.
-  bool is_resumed() const { return is_resumed_; }
 
-  // Returns the contents of an offset index file for the batches up to end_position().
-  std::string EncodeOffsets(uint64_t identity_seed) const;
-  // Reads such a file, for a data file whose batches now end at `limit`. Scan adds the rest.
-  // Returns an empty index if the file is missing, corrupt, or does not match the data.
+  // Returns the contents of both files for an active segment: the offset index, then the time
+  // index.
+  std::pair<std::string, std::string> EncodeActive(uint64_t identity_seed) const;
+  // Reads such files, for a data file whose batches now end at `limit`. Scan adds the rest. Returns
+  // an empty index if a file is missing, corrupt, or does not match the data.
   static SegmentIndex Resume(FileSystem* file_system, const std::string& partition_directory,
                              const SegmentName& segment, File* data, uint64_t identity_seed,
                              int64_t limit);
@@ -69,13 +69,16 @@ class SegmentIndex {
   absl::Status Scan(File* file, const std::string& path, uint64_t identity_seed, int64_t limit);
 
  private:
+  // Returns the time index, with a last entry that covers the newest batch.
+  std::vector<IndexEntry> AllTimes() const;
+
   SegmentName segment_;
   int64_t end_position_ = kSegmentHeaderBytes;
   int64_t next_offset_;        // no later batch may start below it
   int64_t indexed_to_ = -1;    // position of the last indexed batch, or of the first batch
   int64_t newest_offset_ = 0;  // the newest batch's base offset
   int64_t max_timestamp_ms_ = INT64_MIN;
-  bool is_resumed_ = false;
+  int32_t newest_epoch_ = 0;
   std::vector<IndexEntry> offsets_;
   // An entry (T, O) means that all records up to and including the batch at offset O have
   // timestamps of at most T.

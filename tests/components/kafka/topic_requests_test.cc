@@ -136,7 +136,7 @@ TEST_CASE("invalid HTTP topic requests fail with a status and a message that nam
            {"POST /topics/new", R"([{"value": "a"}, {"valeu": "b"}])", 400, "record 2 of 2"},
            {"POST /topics/new", many + "]", 413, "more than 10000 records"},
            {"POST /topics/a%20b", R"({"value": "a"})", 400, "a b"},
-           {"POST /topics/__own", R"({"value": "a"})", 403, "reserved"},
+           {"POST /topics/__acls", R"({"value": "a"})", 403, "reserved"},
            {"POST /topics/t", R"({"value": "a", "partition": 1})", 404, "partition"},
            {"POST /topics/t", "{\"value\": \"" + long_value + "\"}", 413, "max.message.bytes"},
            {"POST /topics", R"({"name": "t"})", 409, "exists"},

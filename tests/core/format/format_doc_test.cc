@@ -225,7 +225,7 @@ TEST_CASE("the index files match their documented layout", "[format]") {
                        {{"base_offset", Le(index.base_offset)},
                         {"segment_bytes", Le(index.segment_bytes)},
                         {"entry_count", Le(static_cast<uint32_t>(index.entries.size()))},
-                        {"reserved", Le(0u)},
+                        {"leader_epoch", Le(index.leader_epoch)},
                         {"body_hash", Le(Hash64(body, PartitionSeed()))}});
     REQUIRE(body.size() == index.entries.size() * kIndexEntryBytes);
     CheckDiagram("index_file.h", 2,

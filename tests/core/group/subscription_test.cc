@@ -33,12 +33,12 @@ TEST_CASE("a star in a topic pattern matches zero or more characters", "[group]"
 
 TEST_CASE("a subscription with a duplicate topic or an impossible pattern is rejected", "[group]") {
   const auto check = [](const Topics& topics) { return Subscription(topics).Check(); };
-  for (const Topics& good : {Topics{}, {"a", "b"}, {"*"}, {"_*", "a__*"}, {"a*", "*b"}, {".*"}}) {
+  for (const Topics& good : {Topics{}, {"a", "b"}, {"*"}, {"__*", "a__*"}, {"a*", "*b"}, {".*"}}) {
     CHECK(check(good).ok());
   }
   CHECK(check({std::string(249, 'a') + "*"}).ok());
   for (const Topics& bad :
-       {Topics{"a", "b", "a"}, {"a", "a*"}, {"a b*"}, {"__*"}, {std::string(250, 'a') + "*"}}) {
+       {Topics{"a", "b", "a"}, {"a", "a*"}, {"a b*"}, {std::string(250, 'a') + "*"}}) {
     CHECK(ReasonOf(check(bad)) == ErrorReason::kInvalidOption);
   }
 }

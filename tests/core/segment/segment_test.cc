@@ -332,31 +332,31 @@ TEST_CASE("a lazily loaded segment index covers batches appended before and afte
   }
 }
 
-TEST_CASE("the first seek in a reopened active segment uses its saved offset index", "[segment]") {
+TEST_CASE("the first seek in a reopened active segment uses its saved index", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(1000, 10, 1000);
   auto segment = fixture.Create({batches.begin(), batches.begin() + 500});
-  segment->SaveOffsetIndex();
+  segment->SaveIndex();
   // The next process only appends.
   segment = Segment::Adopt(&fixture.files, fixture.place, segment->end_position(), 5000, false);
   for (std::size_t i = 500; i < 1000; ++i) {
     fixture.Append(segment.get(), batches[i]);
-    if (i < 990) segment->SaveOffsetIndex();
+    if (i < 990) segment->SaveIndex();
   }
   segment = Segment::Adopt(&fixture.files, fixture.place, segment->end_position(), 10000, false);
   REQUIRE(segment->end_position() > 10'000'000);
   fixture.disk.ResetCounts();
   const int64_t offset = GENERATE(15, 4321, 9999);
   CHECK(FirstOffsetRead(segment.get(), offset) == offset / 10 * 10);
-  CHECK(fixture.disk.Count("ReadAt") <= 7);  // a scan reads 1 MiB at a time
-  CHECK(segment->FindTimestamp(offset, 0).value() == offset);
   CHECK(segment->MaxTimestamp().value() == 9999);
+  CHECK(fixture.disk.Count("ReadAt") <= 8);  // a scan reads 1 MiB at a time
+  CHECK(segment->FindTimestamp(offset, 0).value() == offset);
 }
 
-TEST_CASE("the saved offset index of an active segment that was rewritten changes no result",
+TEST_CASE("the saved index of an active segment that was rewritten changes no result",
           "[segment][promise:untrusted-index]") {
   SegmentFixture fixture;
-  fixture.Create(MakeCountedBatches(600, 10, 100))->SaveOffsetIndex();
+  fixture.Create(MakeCountedBatches(600, 10, 100))->SaveIndex();
   REQUIRE(fixture.Exists(OffsetIndexPath("/p", 0)));
   if (GENERATE(false, true)) fixture.Flip(OffsetIndexPath("/p", 0), 60);
   const int count = GENERATE(300, 900);
@@ -368,6 +368,23 @@ TEST_CASE("the saved offset index of an active segment that was rewritten change
   segment->Seal();
   CHECK(segment->MaxTimestamp().value() == count * records - 1);
   CHECK(segment->FindTimestamp(123, 0).value() == 123);
+}
+
+TEST_CASE("the saved index of an active segment does not apply to batches of a later leader epoch",
+          "[segment][promise:untrusted-index]") {
+  SegmentFixture fixture;
+  // Both have the same offsets and positions, but different timestamps.
+  const auto batches_of = [](int32_t epoch) {
+    std::vector<SealedBatch> batches;
+    for (int64_t offset = 0; offset < 600; ++offset) {
+      const SimpleRecord record = {.value = std::string(1000, 'v'), .timestamp_ms = epoch * offset};
+      batches.push_back(MakeBatch(
+          TestIdentity(), {.base_offset = offset, .records = {record}, .leader_epoch = epoch}));
+    }
+    return batches;
+  };
+  fixture.Create(batches_of(1))->SaveIndex();
+  CHECK(fixture.Adopt(batches_of(2), false)->MaxTimestamp().value() == 2 * 599);
 }
 
 TEST_CASE("Segment::Seal succeeds even if its index cannot be written", "[segment]") {

@@ -105,7 +105,7 @@ class Reader {
       if (view.starts_with("Methods that take a partition") && in_partitions.contains(name)) {
         Note(owner + name, sentence);
       }
-      if (view.starts_with("Names that begin with") && changers.contains(name)) {
+      if (view.starts_with("Creating, altering or deleting") && changers.contains(name)) {
         Note(owner + name, sentence);
       }
     }
