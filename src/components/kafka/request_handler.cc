@@ -696,9 +696,14 @@ void RequestHandler::DeleteOffsets(Exchange exchange) {
   OffsetDeleteRequest request;
   if (!exchange.Read(&request)) return;
   auto subscriptions = groups_.SubscriptionsOf(request.group_id);
+  const bool is_known = groups_.Knows(request.group_id);  // even without offsets
   Offload(std::move(exchange),
-          [this, request = std::move(request), subscriptions = std::move(subscriptions)] {
-            return RespondWith(groups_.DeleteOffsets(request, subscriptions));
+          [this, request = std::move(request), subscriptions = std::move(subscriptions), is_known] {
+            OffsetDeleteResponse response = groups_.DeleteOffsets(request, subscriptions);
+            if (is_known && response.error_code == ErrorCode::kGroupIdNotFound) {
+              response.error_code = ErrorCode::kNone;
+            }
+            return RespondWith(std::move(response));
           });
 }
 

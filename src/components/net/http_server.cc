@@ -67,7 +67,7 @@ bool IsPrivateName(std::string_view host) {
 }
 
 // Returns the host of "name:port" or "https://name:port", in lower case.
-std::string NameOf(std::string_view address) {
+std::string HostNameOf(std::string_view address) {
   if (const std::size_t scheme = address.find("://"); scheme != address.npos) {
     address.remove_prefix(scheme + 3);
   }
@@ -85,8 +85,8 @@ bool IsOwnName(const std::string& name, const HttpServerOptions& options) {
 bool HasForeignHost(const HttpRequest& request, const HttpServerOptions& options) {
   const std::string* const host = request.Header("host");
   if (host == nullptr) return false;
-  const std::string name = NameOf(*host);
-  return !IsOwnName(name, options) && name != NameOf(options.proxy_origin);
+  const std::string name = HostNameOf(*host);
+  return !IsOwnName(name, options) && name != HostNameOf(options.proxy_origin);
 }
 
 // Returns whether the request is cross-origin, according to the browser's Origin header.
@@ -114,7 +114,7 @@ bool IsForeign(const HttpRequest& request, const HttpServerOptions& options) {
     return address;
   };
   const std::string_view page = std::string_view(*origin).substr(scheme + kSchemeSeparator.size());
-  return !equal(without_port(page), without_port(*host)) || !IsOwnName(NameOf(*host), options);
+  return !equal(without_port(page), without_port(*host)) || !IsOwnName(HostNameOf(*host), options);
 }
 
 class HttpConnection;

@@ -62,7 +62,8 @@ TEST_CASE("an index whose entry count does not match its length is corrupt", "[f
   for (const uint32_t count : {0u, 2u, 4u, 0x10000003u, UINT32_MAX}) {
     CHECK(IsCorruption(DecodeOffsets(WithField(good, 24, count, kOffsetIndexFormat, kSeed))));
   }
-  CHECK(DecodeOffsets(WithField(good, 28, 7u, kOffsetIndexFormat, kSeed))->leader_epoch == 7);
+  const std::string active = WithField(good, 28, 7u, kOffsetIndexFormat, kSeed);
+  CHECK(DecodeIndexFile(active, kOffsetIndexFormat, kSeed)->leader_epoch == 7);
 }
 
 TEST_CASE("index entries that are not strictly increasing are reported as corruption", "[format]") {

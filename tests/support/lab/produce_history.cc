@@ -51,7 +51,8 @@ struct Server {
   kafka::TopicFinder topics{engine.get()};
   kafka::Producers producers;
   kafka::TransactionCoordinator transactions{engine.get(), &producers};
-  kafka::Records records{engine.get(), &topics, &producers, &transactions};
+  kafka::LogSizeLimit size_limit{engine.get(), INT64_MAX};
+  kafka::Records records{engine.get(), &topics, &producers, &transactions, &size_limit};
 };
 
 class ProduceHistory {

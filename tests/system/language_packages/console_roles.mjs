@@ -119,6 +119,7 @@ async function checkActions(page, log) {
   assert.equal(run(`events read ${log} store --type Placed`).match(/Placed/g)?.length, 63);
 
   await page.open('#/group/late');
+  await page.until(has, '.title', '20 behind');
   await page.click('#main .buttons button:enabled');
   await page.run(() => {
     const to = /** @type {HTMLSelectElement} */ (document.querySelector('select[name=to]'));

@@ -191,7 +191,7 @@ ErrorCode ConsumerGroups::Leave(const ConsumerGroupHeartbeatRequest& request, ab
 
 ErrorCode ConsumerGroups::CheckEpoch(const Member& member,
                                      const ConsumerGroupHeartbeatRequest& request) {
-  if (member.is_away) return ErrorCode::kUnknownMemberId;
+  if (member.is_away) return ErrorCode::kFencedMemberEpoch;
   if (request.member_epoch == member.epoch) return ErrorCode::kNone;
   // Accept the previous member epoch, because the response with the current epoch may have been
   // lost. However, fence a member that still claims partitions that are no longer assigned to it:
@@ -284,6 +284,7 @@ bool ConsumerGroups::Follow(const ConsumerGroupHeartbeatRequest& request, absl::
   if (released.empty() && !member->membership->has_updates()) return false;
 
   const std::vector<TopicPartition> before = member->assigned;
+  const auto ids_before = member->topic_ids;  // a recreated topic has the same name
   const internal::GroupChange change = member->membership->Follow(released);
   member->revoked = change.revoked;
   member->revoked_until =
@@ -304,7 +305,7 @@ bool ConsumerGroups::Follow(const ConsumerGroupHeartbeatRequest& request, absl::
     member->previous_epoch = member->epoch;
     member->epoch = member->membership->generation();
   }
-  return member->assigned != before;
+  return member->assigned != before || member->topic_ids != ids_before;
 }
 
 ConsumerGroups::Response::Assignment ConsumerGroups::AssignmentOf(const Member& member) {

@@ -63,6 +63,10 @@ class Groups {
   // Returns the topics that classic-protocol members subscribe to. nullopt if there are no such
   // members, or their subscriptions cannot be decoded.
   std::optional<std::set<std::string>> SubscriptionsOf(const std::string& group) const;
+  // Whether the group is in memory, as it is for a while after its last member has left.
+  bool Knows(const std::string& group) const {
+    return groups_.contains(group) || consumer_groups_.Knows(group);
+  }
   // Removes an empty group from memory, so that Delete can delete its offsets. Returns an error
   // code if the group has members.
   ErrorCode Forget(const std::string& group, bool* was_known);

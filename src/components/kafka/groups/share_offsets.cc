@@ -92,6 +92,11 @@ AlterShareGroupOffsetsResponse ShareOffsets::Alter(const AlterShareGroupOffsetsR
 DeleteShareGroupOffsetsResponse ShareOffsets::Delete(
     const DeleteShareGroupOffsetsRequest& request) {
   DeleteShareGroupOffsetsResponse response;
+  const bool is_share_group = !engine_->shares()->CheckHasOffsets(request.group_id).ok();
+  if (!is_share_group) {
+    response.error_code = ErrorCode::kGroupIdNotFound;
+    return response;
+  }
   std::vector<TopicPartition> partitions;
   for (const auto& topic : request.topics) {
     const TopicFinder::Found found = topics_->ByName(topic.name);
@@ -105,7 +110,7 @@ DeleteShareGroupOffsetsResponse ShareOffsets::Delete(
       partitions.push_back({topic.name, queue->key.partition});
     }
   }
-  response.error_code = CodeOfShareChange(records_->Delete(request.group_id, partitions));
+  response.error_code = CodeOf(records_->Delete(request.group_id, partitions));
   return response;
 }
 

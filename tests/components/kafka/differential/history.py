@@ -12,6 +12,7 @@ from wire import Connection
 
 PARTITIONS = 3
 NO_SUCH_TOPIC, UNKNOWN_MEMBER, NO_SUCH_GROUP = 3, 25, 69
+EMPTY = [("classic", "", "Empty")], [("share", "share", "Empty")]
 NOT_READY = {6, 14, 15, 16, 51}  # no leader or coordinator yet, or the previous transaction is still ending
 
 
@@ -39,7 +40,7 @@ class History:
         self.port, self._restart = port, restart
         self.notes = []
         self._connections = {}
-        # Listed: only Kafka keeps a group that never had members after its last offset is gone.
+        # Listed: only Kafka keeps a share group, or one that never had members, after its last offset is gone.
         self.may_be_gone = False
 
     def steps(self):
@@ -118,7 +119,7 @@ class History:
         return errors_in(response) - ({NO_SUCH_GROUP} if self.may_be_gone else set())
 
     def any_offset(self):
-        partition = {"PartitionIndex": self.random.randrange(2), "CommittedOffset": self.random.randrange(1000)}
+        partition = {"PartitionIndex": self.random.randrange(2), "CommittedOffset": self.random.randrange(1, 1000)}
         return [{"Name": self.topic, "Partitions": [partition]}]
 
     def commit(self, who="nobody", **member):
@@ -130,7 +131,10 @@ class History:
         is_stable = self.random.random() < 0.5
         groups = [{"GroupId": self.group, "Topics": [{"Name": self.topic, "PartitionIndexes": [0, 1]}], **member}]
         group = self.call("OffsetFetch", 9, Groups=groups, RequireStable=is_stable)["Groups"][0]
-        offsets = [(p["CommittedOffset"], p["ErrorCode"]) for topic in group["Topics"] for p in topic["Partitions"]]
+        # Listed: a running group starts a recreated topic at offset 0, where Kafka has none.
+        offsets = [
+            (p["CommittedOffset"] or -1, p["ErrorCode"]) for topic in group["Topics"] for p in topic["Partitions"]
+        ]
         self.note("fetch offsets", who, is_stable, group["ErrorCode"] or offsets)
 
     def delete_offset(self):
@@ -145,4 +149,4 @@ class History:
     def list_group(self):
         groups = [each for each in self.call("ListGroups", 5)["Groups"] if each["GroupId"] == self.group]
         listed = [(each["GroupType"], each["ProtocolType"], each["GroupState"]) for each in groups]
-        self.note("list", [] if self.may_be_gone and listed == [("classic", "", "Empty")] else listed)
+        self.note("list", [] if self.may_be_gone and listed in EMPTY else listed)

@@ -143,6 +143,8 @@ class ShareGroup(History):
         self.note("offsets", errors_in(group), lags if self.has_offset else None)
 
     def alter_offsets(self):
+        if self.has_released and not any(member.is_joined for member in self.members):
+            return  # Listed: Kafka can keep the earlier state of released records.
         offset = self.random.randint(0, self.end)
         topics = [{"TopicName": self.topic, "Partitions": [{"PartitionIndex": 0, "StartOffset": offset}]}]
         self.note("alter", offset, errors_in(self.call("AlterShareGroupOffsets", 0, GroupId=self.group, Topics=topics)))
@@ -150,7 +152,8 @@ class ShareGroup(History):
     def delete_offsets(self):
         response = self.call("DeleteShareGroupOffsets", 0, GroupId=self.group, Topics=[{"TopicName": self.topic}])
         self.has_offset &= bool(errors_in(response))
-        self.note("delete offsets", errors_in(response))
+        self.note("delete offsets", self.deletion_errors(response))
+        self.may_be_gone |= not errors_in(response)
 
     def delete_group(self):
         self.has_offset = False

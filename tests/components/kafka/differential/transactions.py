@@ -17,6 +17,7 @@ class Producer:
 class Transactions(History):
     def prepare(self):
         super().prepare()
+        self.has_lost_records = False
         self.is_new = self.random.random() < 0.5
         self.may_be_gone = True  # an abort or a deletion may drop the pending offsets
         self.note("transaction version", 1 + self.is_new)
@@ -44,8 +45,14 @@ class Transactions(History):
 
     def recreate_topic(self):
         super().recreate_topic()
+        self.has_lost_records = True
         for producer in self.producers:
             producer.sequences.clear()
+
+    def before_restart(self):
+        """Listed: a restart forgets a transaction that has neither records nor offsets."""
+        for producer in self.producers if self.has_lost_records else []:
+            self.init(producer)
 
     def any_producer(self):
         """Returns a producer, whether it is a zombie, and the fields that identify it."""
