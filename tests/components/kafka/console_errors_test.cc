@@ -64,8 +64,10 @@ TEST_CASE("the console reports a failed read instead of a wrong result", "[kafka
       console.files.Heal();
       CAPTURE(route, failing);
       const nlohmann::json correct = Post(console.server.address(), route, body);
-      if (status != 200) REQUIRE_THAT(response.dump(), Catch::Contains("Input/output error"));
-      if (status == 200 && calls > 0) CHECK(response == correct);
+      // The overview reports the error in place of a queue's count.
+      if (response.dump().contains("Input/output error")) continue;
+      REQUIRE(status == 200);
+      CHECK(response == correct);
     }
   }
 }

@@ -24,12 +24,13 @@ bool IsFound(const std::string& name, const std::string& find) {
   return absl::AsciiStrToLower(name).find(absl::AsciiStrToLower(find)) != std::string::npos;
 }
 
-// Adds the number of a queue's dead jobs to its JSON, if there are any.
+// Adds the number of a queue's dead jobs to its JSON, if there are any, or why it is unknown.
 Json WithDead(Json described, ConsoleLog* log, const ConsoleLog::Group& group) {
   if (!group.is_queue) return described;
   Log handle = log->Handle();
   const absl::StatusOr<int64_t> dead = DeadJobs(&handle, {.group = group.description.name}).Count();
-  if (!dead.ok() || *dead > 0) described["dead"] = dead.ok() ? Json(*dead) : Json(nullptr);
+  if (!dead.ok()) described["dead"] = std::string(dead.status().message());
+  if (dead.ok() && *dead > 0) described["dead"] = *dead;
   return described;
 }
 

@@ -12,7 +12,7 @@
  * @typedef {{ topic: string, partition: number, next: number | null, behind: number, consumer: string, lost?: number }} Place
  *   `next`: null where the group has committed nothing; `lost`: offsets that were deleted before the group read them
  * @typedef {{ name: string, active: boolean | null, consumers: number, behind: number | null, partitions: Place[],
- *   queue?: boolean, dead?: number | null }} Group
+ *   queue?: boolean, dead?: number | string }} Group
  *   `active`: null in a read-only log, where the consumers are unknown; `queue`: it is a share group
  *   `dead`: its dead jobs, or null if they cannot be counted
  * @typedef {{ name: string, kind: string, state: string, since_ms: number, error: string,
@@ -20,7 +20,7 @@
  * @typedef {{ name: string, writable: boolean, stuck: Runner[], topic?: Topic, group?: Group, stores?: string[],
  *   topics: { all: number, found: number, records: number, end: number, gaps?: boolean,
  *     shown: { name: string, records: number, end: number, gaps?: boolean }[] },
- *   groups: { all: number, found: number, shown: { name: string, behind: number | null, dead?: number | null }[] } }} Log
+ *   groups: { all: number, found: number, shown: { name: string, behind: number | null, dead?: number | string }[] } }} Log
  */
 
 // --- Server requests and URLs
@@ -113,8 +113,11 @@ async function fetchLog(wanted) {
 /** Says why `log` lacks a topic or group. @param {string} what */
 const whyMissing = (what) => (problem ? `This ${what} cannot be shown: ${problem}.` : `This ${what} does not exist.`);
 
-/** @param {number | null | undefined} dead */
-const deadCount = (dead) => dead !== undefined && h('b', { class: 'late' }, dead === null ? 'dead jobs unknown' : digits(dead) + ' dead');
+/** @param {number | string | undefined} dead */
+const deadCount = (dead) =>
+  typeof dead === 'string'
+    ? h('b', { class: 'late', title: dead }, 'dead jobs unknown')
+    : dead !== undefined && h('b', { class: 'late' }, digits(dead) + ' dead');
 
 /** @param {string} reason empty if connected */
 function showState(reason) {
