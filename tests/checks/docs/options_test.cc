@@ -338,6 +338,8 @@ std::vector<NumericOption> NumericOptions() {
       MakeNumericOption("ReplicaOptions::copy_bytes_per_second",
                         &ReplicaOptions::copy_bytes_per_second),
       MakeNumericOption("KafkaServerOptions::num_partitions", &KafkaServerOptions::num_partitions),
+      MakeNumericOption("KafkaServerOptions::max_memory_bytes",
+                        &KafkaServerOptions::max_memory_bytes),
   };
 }
 

@@ -117,11 +117,14 @@ TEST_CASE("a loopback port without a login rejects foreign host names", "[kafka]
 
 TEST_CASE("no HTTP route returns the stored credentials", "[kafka][once]") {
   const auto broker = *TestBroker::Start({.security = {{{"ann", "secret"}}, {"ann"}}});
-  for (const std::string route : {"GET /records", "GET /records.jsonl", "POST /console/records"}) {
+  for (const std::string route : {"GET /records", "GET /records.jsonl"}) {
     CAPTURE(route);
     CHECK(StatusOf(broker->address(), route + "?topic=__user_scram_credentials",
                    "Authorization: Basic YW5uOnNlY3JldA==\r\n") == 403);
   }
+  const auto console = *ConsoleServer::Start(broker->log().NewHandle(), "127.0.0.1:0", "", false);
+  CHECK(StatusOf(console->address(), "POST /console/records?topic=__user_scram_credentials") ==
+        404);  // the console knows no internal topics
 }
 
 }  // namespace

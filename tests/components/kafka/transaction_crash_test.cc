@@ -56,7 +56,8 @@ struct Endpoint {
   TopicFinder topics{engine.get()};
   Producers producers;
   TransactionCoordinator transactions{engine.get(), &producers};
-  Records records{engine.get(), &topics, &producers, &transactions};
+  LogSizeLimit size_limit{engine.get(), INT64_MAX};
+  Records records{engine.get(), &topics, &producers, &transactions, &size_limit};
 };
 
 Clock* AtTimeOfBatches(ManualClock* clock) {
