@@ -75,7 +75,7 @@ struct KafkaServerOptions {
   // this process's user, the owner of the log's directory and root can connect.
   bool allow_local_users = false;
   // The size at which a log in memory rejects more records from clients, with POLICY_VIOLATION or
-  // the HTTP status 503. Default 1 GiB; at least 1.
+  // the HTTP status 503. Default 1 GiB; 1 or more.
   int64_t max_memory_bytes = int64_t{1} << 30;
 };
 

@@ -41,7 +41,7 @@ class Transactions {
     MutexLock lock(&mutex_);
     return state_;
   }
-  std::vector<OpenTransaction> open() const {
+  std::vector<OpenTransaction> ListOpen() const {
     MutexLock lock(&mutex_);
     return state_.open;
   }

@@ -65,6 +65,21 @@ std::optional<net::Answer> RefuseStranger(std::string_view frame) {
   return answer;
 }
 
+absl::Status CheckServerOptions(const KafkaServerOptions& options) {
+  if (options.num_partitions < 1 || options.num_partitions > internal::kMaxPartitions) {
+    return internal::MakeError(ErrorReason::kInvalidOption,
+                               "num_partitions is " + std::to_string(options.num_partitions) +
+                                   "; it must be 1 to " + std::to_string(internal::kMaxPartitions));
+  }
+  if (options.max_memory_bytes < 1) {
+    return internal::MakeError(ErrorReason::kInvalidOption, "max_memory_bytes must be positive");
+  }
+  for (const auto& [name, token] : options.http_topics) {
+    EVENTLOG_RETURN_IF_ERROR(internal::CheckUserTopicName(name));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 Service::Service(std::shared_ptr<internal::Engine> engine, Mark mark,
@@ -95,17 +110,7 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
                                                         const KafkaServerOptions& options,
                                                         AdvanceClock advance, int32_t brokers) {
   AddKafkaCodecs();
-  if (options.num_partitions < 1 || options.num_partitions > internal::kMaxPartitions) {
-    return internal::MakeError(ErrorReason::kInvalidOption,
-                               "num_partitions is " + std::to_string(options.num_partitions) +
-                                   "; it must be 1 to " + std::to_string(internal::kMaxPartitions));
-  }
-  if (options.max_memory_bytes < 1) {
-    return internal::MakeError(ErrorReason::kInvalidOption, "max_memory_bytes must be positive");
-  }
-  for (const auto& [name, token] : options.http_topics) {
-    EVENTLOG_RETURN_IF_ERROR(internal::CheckUserTopicName(name));
-  }
+  EVENTLOG_RETURN_IF_ERROR(CheckServerOptions(options));
   EVENTLOG_ASSIGN_OR_RETURN(std::vector<net::Address> addresses, AddressesOf(options));
   net::FrameServerOptions sockets;
   sockets.max_frame_bytes = kMaxFrameBytes;

@@ -1,6 +1,5 @@
 #include "net/local_users.h"
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #ifdef __linux__
@@ -15,12 +14,13 @@
 
 #include "io/owned_descriptor.h"
 #include "os/posix/descriptor.h"
+#include "os/posix/file_owner.h"
 
 namespace eventlog::inline v1::net {
 
 std::set<uint32_t> OwnUsers(const std::string& directory) {
   std::set<uint32_t> users = {0, geteuid()};
-  if (struct stat status; stat(directory.c_str(), &status) == 0) users.insert(status.st_uid);
+  if (const auto owner = internal::OwnerOfFile(directory)) users.insert(*owner);
   return users;
 }
 

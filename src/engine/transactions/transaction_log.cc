@@ -47,7 +47,7 @@ absl::Status TransactionLog::FindOpen(const LogMoment& now, Ids* ids) {
       if (partition->transactions().first_open() == PartitionTransactions::kNoneOpen) continue;
       const int32_t number = partition->name().identity.partition;
       const int64_t age_ms = now.log_ms - partition->retention_view().newest_append_ms;
-      for (const OpenTransaction& open : partition->transactions().open()) {
+      for (const OpenTransaction& open : partition->transactions().ListOpen()) {
         const auto known = std::find_if(ids->begin(), ids->end(), [&open](const auto& entry) {
           return entry.second.producer().producer_id == open.producer_id;
         });
@@ -92,7 +92,7 @@ absl::Status TransactionLog::WriteMissingMarkers(const TransactionalId& id) {
     const TransactionalId::PartitionEnd& end = each.second;
     const auto topic = FindTopicOf(partition);
     if (topic == nullptr || (end.topic_id >= 0 && end.topic_id != topic->id())) continue;
-    const auto opens = topic->partition(partition.partition)->transactions().open();
+    const auto opens = topic->partition(partition.partition)->transactions().ListOpen();
     const bool is_open = std::any_of(opens.begin(), opens.end(), [&](const auto& open) {
       return open.producer_id == writer.producer_id && open.first_offset < end.offset;
     });

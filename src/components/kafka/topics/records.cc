@@ -181,6 +181,11 @@ absl::Status LookUp(internal::Partition* partition, int64_t wanted, int64_t end,
   return absl::OkStatus();
 }
 
+// Returns -1 if the batch has its producer's timestamps.
+int64_t AppendTimeOf(const internal::BatchHeader& header) {
+  return (header.attributes & internal::kAppendTime) != 0 ? header.max_timestamp_ms : -1;
+}
+
 }  // namespace
 
 PendingProduce Records::Produce(const ProduceRequest& request, int16_t version,
@@ -296,9 +301,7 @@ ProduceResponse::Partition Records::ProduceTo(const TopicFinder::Found& found,
   if (result.code != ErrorCode::kNone) return refuse(result.code, failed);
   *appended = result.appended;
   answer.base_offset = appended->first_offset;
-  if ((batch.header.attributes & internal::kAppendTime) != 0) {
-    answer.log_append_time_ms = batch.header.max_timestamp_ms;
-  }
+  answer.log_append_time_ms = AppendTimeOf(batch.header);
   answer.log_start_offset = found.topic->partition(partition.index)->log_start_offset();
   return answer;
 }

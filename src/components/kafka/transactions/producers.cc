@@ -54,7 +54,7 @@ bool IsRetriable(ErrorCode code) {
 // to the partition, even if its batches are older than the range that Load scans.
 bool HasOpenTransaction(const internal::Partition& partition,
                         const internal::WriterIdentity& writer) {
-  return std::ranges::any_of(partition.transactions().open(), [&writer](const auto& open) {
+  return std::ranges::any_of(partition.transactions().ListOpen(), [&writer](const auto& open) {
     return open.producer_id == writer.producer_id;
   });
 }
@@ -317,7 +317,7 @@ std::vector<DescribeProducersResponse::Producer> Producers::Describe(
   const auto known = Find(topic, partition);
   internal::MutexLock lock(&known->mutex);
   known->LoadOnce(*topic, partition);
-  const auto opens = topic->partition(partition)->transactions().open();
+  const auto opens = topic->partition(partition)->transactions().ListOpen();
   for (const auto& [id, producer] : known->producers) {
     if (producer.epoch < 0) continue;
     DescribeProducersResponse::Producer& each = described.emplace_back();
