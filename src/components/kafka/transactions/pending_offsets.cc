@@ -93,7 +93,7 @@ ErrorCode TransactionCoordinator::Override(Fate fate, Matches matches,
   }
   if (affected.empty()) return write();
   MutexLock overriding(&override_mutex_);
-  std::list<MutexLock> unchanged;  // so that none of them stores its offsets meanwhile
+  std::list<MutexLock> unchanged;  // so that none stores its offsets concurrently
   for (const auto& [name, entry] : affected) unchanged.emplace_back(&entry->change_mutex);
   if (const ErrorCode code = write(); code != ErrorCode::kNone) return code;
   for (const auto& [name, entry] : affected) {
