@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <atomic>
 
 #include "base/assert.h"
 #include "base/mutex.h"
@@ -80,12 +81,18 @@ int MoveUp(int fd) {
   return moved;
 }
 
-// The lowest numbers are used as they are, because moving the first one grows the kernel's
-// descriptor table, which can take milliseconds.
+// The descriptors from OpenDescriptor that are below the limit of select.
+constexpr int kSelectLimit = 1024;
+std::array<std::atomic<bool>, kSelectLimit> is_low_file;
+std::atomic<int> low_files;
+
+// The first files keep their numbers, because moving one grows the kernel's descriptor table, which
+// can take milliseconds.
 int MoveAboveSelect(int fd) {
-  constexpr int kFirstMoved = 64;
-  constexpr int kSelectLimit = 1024;
-  if (fd < kFirstMoved || fd >= kSelectLimit) return fd;
+  constexpr int kMaxLowFiles = 64;
+  if (fd < 0 || fd >= kSelectLimit) return fd;
+  if (!is_low_file[static_cast<std::size_t>(fd)].exchange(true)) ++low_files;
+  if (low_files <= kMaxLowFiles) return fd;
   const int moved = fcntl(fd, F_DUPFD_CLOEXEC, kSelectLimit);
   if (moved < 0) return fd;  // the limit leaves no such number for the application either
   CloseDescriptor(fd);
@@ -108,6 +115,8 @@ int OpenDescriptor(int directory_fd, const std::string& path, int flags) {
 }
 
 void CloseDescriptor(int fd) {
+  const bool is_low = fd >= 0 && fd < kSelectLimit;
+  if (is_low && is_low_file[static_cast<std::size_t>(fd)].exchange(false)) --low_files;
   const NoCancellation no_cancellation;
   close(fd);
 }
