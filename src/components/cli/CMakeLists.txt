@@ -17,8 +17,8 @@ eventlog_component(cli
     job_command.cc linked_segments.cc maintain_command.cc offset_arg.cc offsets.cc open_log.cc
     output.cc produce_command.cc progress.cc queue_command.cc ready.cc record_filter.cc
     record_format.cc record_printer.cc record_splitter.cc recover_command.cc replica_command.cc
-    replica_report.cc result.cc shorten.cc stats_command.cc stop.cc table.cc top_command.cc
-    top_rates.cc top_text.cc topic_command.cc unknown_name.cc verify_command.cc)
+    replica_report.cc result.cc shorten.cc small_file.cc stats_command.cc stop.cc table.cc
+    top_command.cc top_rates.cc top_text.cc topic_command.cc unknown_name.cc verify_command.cc)
 
 add_executable(eventlog_tool
   command_line_backup.cc

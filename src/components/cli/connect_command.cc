@@ -14,7 +14,7 @@
 namespace eventlog::inline v1::cli {
 
 absl::StatusOr<int> RunConnect(const ConnectCommand& command, Output* output) {
-  EVENTLOG_ASSIGN_OR_RETURN(const auto pipeline, pipeline::ReadPipeline(command.pipeline_file));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto pipeline, ReadPipeline(command.pipeline_file));
   if (!pipeline.http_topics.empty()) {
     return absl::InvalidArgumentError(
         "from = \"http\" needs a server: use eventlog serve --shared --connect");

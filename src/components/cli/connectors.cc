@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cli/result.h"
+#include "cli/small_file.h"
 #include "eventlog/errors.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
@@ -33,6 +34,11 @@ std::string TextOf(const ConnectorDescription& description) {
 }
 
 }  // namespace
+
+absl::StatusOr<pipeline::Pipeline> ReadPipeline(const std::string& file) {
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string contents, ReadSmallFile(file));
+  return pipeline::ParsePipeline(file, contents);
+}
 
 absl::StatusOr<Connectors> Connectors::Start(const pipeline::Pipeline& pipeline, Log& log) {
   Connectors connectors;

@@ -14,6 +14,9 @@
 
 namespace eventlog::inline v1::cli {
 
+// Fails like ReadSmallFile and pipeline::ParsePipeline.
+absl::StatusOr<pipeline::Pipeline> ReadPipeline(const std::string& file);
+
 class Connectors {
  public:
   // Starts all connectors, as standbys if the log is shared. An error names the connector that

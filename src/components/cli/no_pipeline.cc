@@ -12,7 +12,9 @@ absl::Status NoConnectors() {
 
 }  // namespace
 
-absl::StatusOr<Pipeline> ReadPipeline(const std::string& /*file*/) { return NoConnectors(); }
+absl::StatusOr<Pipeline> ParsePipeline(const std::string& /*file*/, std::string_view /*contents*/) {
+  return NoConnectors();
+}
 
 absl::StatusOr<std::string> OutboxSchema(const std::optional<std::string>& /*postgres_table*/) {
   return NoConnectors();

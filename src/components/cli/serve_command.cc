@@ -24,6 +24,7 @@
 #include "cli/open_log.h"
 #include "cli/output.h"
 #include "cli/result.h"
+#include "cli/small_file.h"
 #include "cli/stop.h"
 #include "eventlog/errors.h"
 #include "eventlog/kafka_server.h"
@@ -32,7 +33,6 @@
 #include "eventlog/testing/test_broker.h"
 #include "fmt/format.h"
 #include "kafka/topics/topic_texts.h"
-#include "text/small_file.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
@@ -47,7 +47,7 @@ using Variables = std::map<std::string, std::string>;
 
 // Returns the non-empty lines of a file.
 absl::StatusOr<std::vector<std::string>> ReadLines(const std::string& file) {
-  EVENTLOG_ASSIGN_OR_RETURN(const std::string contents, text::ReadSmallFile(file));
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string contents, ReadSmallFile(file));
   std::istringstream stream(contents);
   std::vector<std::string> lines;
   for (std::string line; std::getline(stream, line);) {
@@ -238,7 +238,7 @@ absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto passwords, ReadUsers(command.users_file));
   pipeline::Pipeline pipeline;
   if (!command.pipeline_file.empty()) {
-    EVENTLOG_ASSIGN_OR_RETURN(pipeline, pipeline::ReadPipeline(command.pipeline_file));
+    EVENTLOG_ASSIGN_OR_RETURN(pipeline, ReadPipeline(command.pipeline_file));
   }
   std::vector<std::string> http = command.http_topics;
   for (const auto& [topic, token_file] : pipeline.http_topics) {

@@ -12,7 +12,7 @@ foreach(connector IN LISTS connectors)
 endforeach()
 list(TRANSFORM connectors PREPEND eventlog::)
 eventlog_component(pipeline
-  PUBLIC eventlog_connect PRIVATE ${connectors} eventlog_testing eventlog_text
+  PUBLIC eventlog_connect PRIVATE ${connectors} eventlog_testing
   SOURCES pipeline.cc settings.cc sinks.cc sources.cc)
 target_compile_definitions(eventlog_pipeline PRIVATE TOML_EXCEPTIONS=0 TOML_HEADER_ONLY=1)
 if(TARGET eventlog_kafka_client)

@@ -10,7 +10,6 @@
 #include "fmt/format.h"
 #include "pipeline/kinds.h"
 #include "pipeline/settings.h"
-#include "text/small_file.h"
 
 namespace eventlog::inline v1::pipeline {
 namespace {
@@ -108,8 +107,7 @@ void ReadTls(Settings* settings, TlsOptions* tls) {
   settings->Read("tls_ca", &tls->ca_file);
 }
 
-absl::StatusOr<Pipeline> ReadPipeline(const std::string& file) {
-  EVENTLOG_ASSIGN_OR_RETURN(const std::string contents, text::ReadSmallFile(file));
+absl::StatusOr<Pipeline> ParsePipeline(const std::string& file, std::string_view contents) {
   const toml::parse_result parsed = toml::parse(contents);
   if (!parsed) {
     const toml::parse_error& error = parsed.error();

@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -45,14 +46,13 @@ struct Pipeline {
   std::map<std::string, std::string> http_topics = {};
 };
 
-// Parses a pipeline file. Errors:
-// - NotFound: the file does not exist.
+// Parses the contents of a pipeline file. `file` is its name, for messages. Errors:
 // - InvalidArgument: the message lists all errors in the file, with their line numbers.
 // - Unimplemented: this executable was built without connectors.
-absl::StatusOr<Pipeline> ReadPipeline(const std::string& file);
+absl::StatusOr<Pipeline> ParsePipeline(const std::string& file, std::string_view contents);
 
 // Returns the SQL that creates the outbox table in SQLite, or this table in PostgreSQL. Fails with
-// Unimplemented, like ReadPipeline.
+// Unimplemented, like ParsePipeline.
 absl::StatusOr<std::string> OutboxSchema(const std::optional<std::string>& postgres_table);
 
 }  // namespace eventlog::inline v1::pipeline

@@ -8,5 +8,4 @@ find_package(nlohmann_json REQUIRED)
 
 eventlog_component(text
   PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>
-  SOURCES json_bytes.cc json_text.cc escape.cc record_json.cc small_file.cc text_decoder.cc
-          time_text.cc)
+  SOURCES json_bytes.cc json_text.cc escape.cc record_json.cc text_decoder.cc time_text.cc)

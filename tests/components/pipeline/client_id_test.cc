@@ -18,11 +18,9 @@ namespace {
 using Strings = std::vector<std::string>;
 
 Pipeline PlantPipeline(const test::Mosquitto& broker) {
-  const test::TempDir directory;
-  test::WriteFileText(directory / "pipeline.toml", "[plant]\nfrom = '" + broker.server() +
-                                                       "'\nsubscriptions = ['sensors/#']\n"
-                                                       "topic = 'readings'\n");
-  return *ReadPipeline(directory / "pipeline.toml");
+  return *ParsePipeline("pipeline.toml",
+                        "[plant]\nfrom = '" + broker.server() +
+                            "'\nsubscriptions = ['sensors/#']\ntopic = 'readings'\n");
 }
 
 Log NewLog() {

@@ -25,9 +25,7 @@ using Catch::Contains;
 using test::TempDir;
 
 absl::StatusOr<Pipeline> Read(const std::string& text) {
-  const TempDir directory;
-  test::WriteFileText(directory / "pipeline.toml", text);
-  return ReadPipeline(directory / "pipeline.toml");
+  return ParsePipeline("pipeline.toml", text);
 }
 
 std::string ErrorIn(const std::string& text) { return Read(text).status().ToString(); }
@@ -92,8 +90,6 @@ TEST_CASE("errors in a pipeline file are reported with their line numbers", "[pi
   CHECK_THAT(ErrorIn("[a]\nfrom = 'http'\ntopics = ['t']\n"
                      "[b]\nfrom = 'http'\ntopics = ['t']\ntoken_file = 'c'\n"),
              Contains("line 7, [b]: 'token_file' conflicts with an earlier table"));
-  CHECK(absl::IsNotFound(ReadPipeline("/nowhere/pipeline.toml").status()));
-  CHECK_THAT(ErrorIn(std::string((1 << 20) + 1, '\n')), Contains("exceeds the limit of 1 MiB"));
 }
 
 TEST_CASE("only the first error is reported for each setting in a pipeline file", "[pipeline]") {
