@@ -94,6 +94,11 @@ class KafkaServer {
   // the address is in use; another server serves the log); ResourceExhausted (too many open files);
   // DataLoss (kCorruptData: the users or ACLs stored in the log); Unimplemented: the log is itself
   // a Kafka cluster. Blocks on the disk to read and write the users and ACLs.
+  //
+  // A guest of a shared log first becomes its owner, and blocks like a change during a failover.
+  // FailedPrecondition (kNotLeader): the owner serves Kafka clients itself, or is in a long call
+  // such as Compact; retry later. InvalidArgument (kInvalidOption): `may_own` is false, or this
+  // process has a lower max_record_bytes or max_write_bytes than the owner.
   [[nodiscard]] static absl::StatusOr<KafkaServer> Start(Log& log,
                                                          const KafkaServerOptions& options = {});
 

@@ -15,10 +15,11 @@ namespace eventlog::inline v1::internal {
 template <typename State, typename Options>
 auto Join(const std::shared_ptr<Engine>& engine, Options options)
     -> decltype(State::Create(engine, options)) {
-  if (engine->is_guest()) {
+  while (engine->is_guest()) {
+    const int64_t changes = engine->role().changes();
     EVENTLOG_RETURN_IF_ERROR(engine->Refresh());
     auto state = State::Create(engine, options);
-    if (state.ok() || engine->is_guest() || !absl::IsUnavailable(state.status())) return state;
+    if (!absl::IsUnavailable(state.status()) || engine->role().changes() == changes) return state;
   }
   if (!options.group.empty()) engine->groups()->AwaitGuests();
   return State::Create(engine, std::move(options));

@@ -34,8 +34,8 @@ absl::Status BackUpOpenLog(Engine* engine, std::string_view directory,
   };
   const bool has_own_files = writes_files && engine->role().sharing() == nullptr;
   std::optional<Gate::Outside> outside;
-  // Leave the gate, so that the backup does not block a failover.
-  if (engine->is_guest()) outside.emplace(engine->gate());
+  // Leave the gate, so that the backup does not block a change of owner.
+  if (engine->role().sharing() != nullptr) outside.emplace(engine->gate());
   return BackUp({.file_system = has_own_files ? engine->storage().file_system()
                                               : engine->options().file_system,
                  .log_directory = engine->options().directory,

@@ -121,7 +121,7 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   const ShareRetries retries_;
   WorkerProcess* const process_;
   bool joined_ = false;
-  std::unique_ptr<WorkerRegistration> registration_;  // null unless created in a guest
+  std::unique_ptr<WorkerRegistration> registration_;  // set for a shared log's own workers
   std::atomic<bool> closed_{false};
   std::atomic<bool> holds_jobs_{false};
   std::atomic<std::size_t> next_{0};  // the partition that the next poll reads first

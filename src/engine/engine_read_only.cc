@@ -21,12 +21,17 @@ absl::Status Engine::OpenToRead() {
   OpenStorage(std::make_unique<ReadOnlyFiles>(options_.file_system));
   EVENTLOG_ASSIGN_OR_RETURN(auto opened, LogTailer::Open(MakeTailerEnvironment()));
   LogTailer* const tailer = opened.get();
-  role_.SetTailer(std::move(opened));
+  UseTailer(std::move(opened));
   EVENTLOG_RETURN_IF_ERROR(tailer->Refresh());
   tailer->StartTask();
   EVENTLOG_RETURN_IF_ERROR(scheduler_.Start());
   open_ = true;
   return absl::OkStatus();
+}
+
+void Engine::UseTailer(std::unique_ptr<LogTailer> tailer) {
+  tailer->Attach();
+  role_.SetTailer(std::move(tailer));
 }
 
 TailerEnvironment Engine::MakeTailerEnvironment() {

@@ -1,23 +1,34 @@
-// Engine functions for shared logs. A process opens the log as the owner or as a guest, and a guest
-// can later become the owner without reopening the log. This owner failover runs a recovery, as
-// Reopen does. Handles, consumer positions and group memberships stay valid.
+// Engine functions for shared logs. A process opens the log as the owner or as a guest, and can
+// later change its role without reopening the log. A guest that becomes the owner runs a recovery,
+// as Reopen does. Handles, consumer positions and group memberships stay valid.
 #include <memory>
 #include <utility>
 
+#include "base/error.h"
 #include "engine/engine.h"
+#include "engine/maintenance/seal_partitions.h"
 #include "engine/tailing/log_tailer.h"
 #include "eventlog/status_macros.h"
 #include "io/switched_files.h"
 
 namespace eventlog::inline v1::internal {
+namespace {
+
+absl::Status ServedError() {
+  return MakeError(ErrorReason::kNotLeader, "it serves the log to Kafka clients itself");
+}
+
+}  // namespace
 
 absl::Status Engine::Share(std::unique_ptr<Sharing> sharing, int64_t last_id) {
   role_.SetSharing(std::move(sharing));
   auto files = std::make_unique<SwitchedFiles>(options_.file_system);
   shared_files_ = files.get();
   OpenStorage(std::move(files));
-  memberships()->Hold(last_id);
-  shares()->Hold(static_cast<ShareHolder>(last_id));
+  memberships()->Share(last_id);
+  memberships()->Hold();
+  shares()->SetLastHolder(static_cast<ShareHolder>(last_id));
+  shares()->Hold();
   return scheduler_.Start();
 }
 
@@ -41,7 +52,7 @@ absl::Status Engine::OpenAsGuest(inspect::SyncedByWriter synced, int64_t log_ms)
   role_.Set(Role::kGuest);
   EVENTLOG_ASSIGN_OR_RETURN(auto tailer,
                             LogTailer::Open(MakeTailerEnvironment(), std::move(synced)));
-  role_.SetTailer(std::move(tailer));
+  UseTailer(std::move(tailer));
   EVENTLOG_RETURN_IF_ERROR(role_.tailer()->RefreshTopics());
   open_ = true;
   return absl::OkStatus();
@@ -68,6 +79,7 @@ absl::Status Engine::FailOver(LockedDirectory* locked, const Announcements& anno
     storage_.SetLock(std::move(locked->lock));
     claim();
     role_.Set(Role::kWriter);
+    scheduler_.ResumeWriterTasks();
     ScheduleFirstTasks();
   }
   gate_.Resume();
@@ -88,15 +100,68 @@ absl::Status Engine::RecoverAsOwner(LockedDirectory* locked, const Announcements
   checkpointer_.OpenFile();
   absl::Status recovered = loader_.Recover(RecoveryMode::kRefuse);
   if (recovered.ok()) return recovered;
-  // The recovery failed, so another process may become the owner. Close everything that could still
-  // write to the log's files.
+  CloseWritableFiles();  // another process may become the owner
+  health_.Clear();
+  role_.tailer()->SetPaused(false);
+  return recovered;
+}
+
+void Engine::CloseWritableFiles() {
   storage_.CloseFiles();
   storage_.AnnounceIn();
   shared_files_->SwitchTo(nullptr);
   storage_.files()->ForgetAll();  // a file may have been opened before the switch
-  health_.Clear();
-  role_.tailer()->SetPaused(false);
-  return recovered;
+  checkpointer_.OpenFile();       // closes the previous one
+}
+
+absl::StatusOr<std::unique_ptr<LogTailer>> Engine::PrepareStepDown(Gate* requests,
+                                                                   inspect::SyncedByWriter synced) {
+  if (is_served_.load()) return ServedError();
+  MutexLock lifecycle(&lifecycle_mutex_);
+  scheduler_.HoldWriterTasks();
+  const absl::Status quiet = Quiesce(requests);
+  auto tailer = quiet.ok() ? LogTailer::Open(MakeTailerEnvironment(), std::move(synced)) : quiet;
+  if (tailer.ok()) return tailer;
+  gate_.Resume();
+  requests->Resume();
+  scheduler_.ResumeWriterTasks();
+  sender_.ScheduleAll();  // runs the callbacks of the records that Quiesce has stored
+  return tailer;
+}
+
+absl::Status Engine::Quiesce(Gate* requests) {
+  constexpr absl::Duration kForCallsToLeave = absl::Seconds(1);
+  // A guest's request may enter the log's gate several times, so it must have ended first.
+  if (!requests->Pause(kForCallsToLeave) || !gate_.Pause(kForCallsToLeave)) {
+    return absl::UnavailableError("it is executing a long call, such as a compaction");
+  }
+  if (is_served_.load()) return ServedError();
+  CloseOpenBatches();
+  sender_.RunToEnd();
+  compactor_.Stop();
+  // Without a checkpoint, the next owner recovers as after a crash, which works on a full disk.
+  absl::Status stored = SealPartitions(topics_.Partitions(), storage_, role_);
+  if (stored.ok() || IsDiskFull(stored)) stored = checkpointer_.Make();
+  return stored.ok() || IsDiskFull(stored) ? health_.Check() : stored;
+}
+
+void Engine::StepDown(std::unique_ptr<LogTailer> tailer, absl::FunctionRef<void()> leave) {
+  {
+    MutexLock lifecycle(&lifecycle_mutex_);
+    memberships()->Hold();
+    shares()->Hold();
+    queues_.own_process()->CancelDrain();
+    for (const auto& partition : topics_.Partitions()) partition->StopWriting();
+    CloseWritableFiles();
+    role_.Set(Role::kGuest);
+    UseTailer(std::move(tailer));
+    role_.tailer()->Refresh().IgnoreError();  // the next read reports the error
+    leave();
+    storage_.SetLock(nullptr);
+  }
+  gate_.Resume();
+  notifier_.sleepers()->Notify();
+  sender_.ScheduleAll();  // runs the callbacks of the records that Quiesce has stored
 }
 
 void Engine::ResumeGroups() {

@@ -12,7 +12,7 @@ Notifier::Notifier(Observer observer, const Health* health, Scheduler* scheduler
     : health_(health),
       scheduler_(scheduler),
       on_rejected_(std::move(on_rejected)),
-      wake_task_(scheduler->Add([this] { sleepers_.Notify(); })),
+      wake_task_(scheduler->Add([this] { sleepers_.Notify(); }, Scheduler::Runs::kInAnyRole)),
       events_(std::move(observer)) {}
 
 void Notifier::Dispatch() {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
 #include <utility>
 
@@ -24,10 +25,15 @@ class LogRole {
  public:
   explicit LogRole(Role role) : role_(role) {}
 
-  // A guest can become the writer, but not while any thread holds a Call. A replica can change its
-  // role at any time.
+  // A shared log changes between guest and writer, but not while any thread is inside the gate. A
+  // replica can change its role at any time.
   Role get() const { return role_.load(std::memory_order_acquire); }
-  void Set(Role role) { role_.store(role); }
+  void Set(Role role) {
+    role_.store(role);
+    changes_.fetch_add(1);
+  }
+  // The number of calls of Set.
+  int64_t changes() const { return changes_.load(); }
   bool is_guest() const { return get() == Role::kGuest; }
   bool writes_files() const {
     const Role role = get();
@@ -51,6 +57,7 @@ class LogRole {
 
  private:
   std::atomic<Role> role_;
+  std::atomic<int64_t> changes_{0};
   std::unique_ptr<Tailer> tailer_;
   std::unique_ptr<Sharing> sharing_;
 };

@@ -51,7 +51,7 @@ struct GuestJob {
 
 // The registration of a guest's consumer with the owner process. The owner wakes the guest when the
 // consumer's partitions have new records, and sends assignment changes to the consumer's
-// Membership. The registration has no effect once this process has become the owner.
+// Membership. The registration has no effect while this process is the owner.
 class ConsumerRegistration {
  public:
   virtual ~ConsumerRegistration() = default;
@@ -79,6 +79,12 @@ class WorkerRegistration {
   virtual WaitSet* waiters() = 0;
 };
 
+// The limits of LogOptions that an owner applies to the writes of all processes.
+struct WriteLimits {
+  int64_t max_record_bytes = 0;
+  int64_t max_write_bytes = 0;
+};
+
 // A guest's client for the owner process. The caller must hold a Call (see call.h) and no lock,
 // because the methods leave the gate while they wait for the owner. After a failover they continue
 // with the new owner, which may be this process, and never store a write twice. They can also fail
@@ -89,11 +95,15 @@ class OwnerClient : public Mutations {
   // timestamp use `wall_ms`. A returned error applies to all records that received no offset.
   virtual absl::Status AppendParts(absl::Span<GuestPart> parts, int64_t wall_ms) = 0;
   virtual absl::Status Reopen() = 0;
+  // Makes the owner step down, and this process the owner. Fails like KafkaServer::Start.
+  virtual absl::Status TakeOver() = 0;
+  // Returns the limits of the latest owner.
+  virtual WriteLimits OwnerLimits() const = 0;
 
-  // These register a consumer or a share consumer with the owner. They fail like Log::NewConsumer
-  // and Log::NewShareConsumer. They fail with Unavailable if this process has become the owner; the
-  // caller must then create the consumer again. `member` may be null, and must outlive the
-  // registration.
+  // These register a consumer or a share consumer with the owner, or in the owner for the time when
+  // it is a guest. They fail like Log::NewConsumer and Log::NewShareConsumer. They fail with
+  // Unavailable if this process has become the owner during the call; the caller must then create
+  // the consumer again. `member` may be null, and must outlive the registration.
   virtual absl::StatusOr<std::unique_ptr<ConsumerRegistration>> Join(
       const ConsumerOptions& options, absl::Span<const std::shared_ptr<TopicState>> named,
       Membership* member) = 0;

@@ -72,7 +72,22 @@ void ShareGroups::DropJobsOf(WorkerProcessId process) {
   MutexLock lock(&mutex_);
   for (const auto& [key, queue] : queues_) {
     MutexLock queue_lock(&queue->mutex);
-    queue->records.DropAllOf(process);
+    for (const HeldOffset& held : queue->records.HeldBy(process)) {
+      queue->records.Drop(held.offset, held.holder, {.backoff_ms = 0});
+    }
+  }
+}
+
+void ShareGroups::LoseJobsOf(
+    WorkerProcessId process,
+    absl::FunctionRef<void(const ShareStateKey&, const HeldOffset&)> lost) {
+  MutexLock lock(&mutex_);
+  for (const auto& [key, queue] : queues_) {
+    MutexLock queue_lock(&queue->mutex);
+    for (const HeldOffset& held : queue->records.HeldBy(process)) {
+      queue->records.Lose(held.offset, held.holder);
+      lost(key, held);
+    }
   }
 }
 

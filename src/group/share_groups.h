@@ -99,12 +99,15 @@ class ShareGroups {
   bool HasJobs(WorkerProcessId process) const;
   // Call it when the process closes the log, so that the records that it holds are not lost.
   void DropJobsOf(WorkerProcessId process);
+  // Marks the records that the process holds as lost, so that it can claim them from the next
+  // owner. Calls `lost` for each, under the lock of its queue.
+  void LoseJobsOf(WorkerProcessId process,
+                  absl::FunctionRef<void(const ShareStateKey&, const HeldOffset&)> lost);
   IsolationWaiters* isolation() { return &isolation_; }
+  // Makes the IDs of new holders start after this one, so that they differ between processes.
+  void SetLastHolder(ShareHolder holder) { last_holder_.store(holder); }
   // Suspends job deliveries until Resume. Used in a shared log, like Memberships::Hold.
-  void Hold(ShareHolder last_holder) {
-    last_holder_.store(last_holder);
-    is_held_.store(true);
-  }
+  void Hold() { is_held_.store(true); }
   void Resume() { is_held_.store(false); }
   bool is_held() const { return is_held_.load(); }
 

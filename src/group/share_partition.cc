@@ -225,13 +225,15 @@ bool SharePartition::Drop(int64_t offset, ShareHolder holder, const ShareRetries
   return true;
 }
 
-void SharePartition::DropAllOf(WorkerProcessId process) {
-  if (!has_holders(process)) return;
+std::vector<HeldOffset> SharePartition::HeldBy(WorkerProcessId process) const {
+  std::vector<HeldOffset> held;
+  if (!has_holders(process)) return held;
   for (const auto& [offset, record] : in_flight_) {
     if (IsTaken(record) && record.process == process) {
-      Drop(offset, record.holder, {.backoff_ms = 0});
+      held.push_back({offset, record.holder, record.deliveries});
     }
   }
+  return held;
 }
 
 void SharePartition::Exempt(int64_t offset) {

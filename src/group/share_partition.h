@@ -51,6 +51,12 @@ struct JobRange {
   friend bool operator==(const JobRange&, const JobRange&) = default;
 };
 
+struct HeldOffset {
+  int64_t offset = 0;
+  ShareHolder holder = 0;
+  int32_t deliveries = 0;
+};
+
 // Not thread-safe.
 class SharePartition {
  public:
@@ -117,8 +123,8 @@ class SharePartition {
   // starts at the next call of Next, because this function does not know the current time. Returns
   // whether `holder` held the record.
   bool Drop(int64_t offset, ShareHolder holder, const ShareRetries& retries);
-  // Drops all records that the process holds, without a backoff.
-  void DropAllOf(WorkerProcessId process);
+  // Returns the records that the process holds, in offset order.
+  std::vector<HeldOffset> HeldBy(WorkerProcessId process) const;
   // Makes a held record an ordinary retry if it is lost during this delivery.
   void Exempt(int64_t offset);
   // Like Drop, but the holder's process has ended.

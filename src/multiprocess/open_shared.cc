@@ -3,7 +3,6 @@
 #include <memory>
 #include <utility>
 
-#include "base/bytes.h"
 #include "base/error.h"
 #include "client/handle_access.h"
 #include "engine/log_options.h"
@@ -19,13 +18,6 @@ absl::StatusOr<Log> Log::OpenToShare(LogOptions options) {
 
 namespace internal::multiprocess {
 namespace {
-
-// Does not use LogOptions::random, because a test may give all processes the same seed.
-int64_t NewProcessId() {
-  char bytes[sizeof(uint64_t)];
-  Random::System()->Fill(absl::MakeSpan(bytes));
-  return 1 + static_cast<int64_t>(LoadLe<uint64_t>(bytes) % Presence::kMaxNumber);
-}
 
 absl::StatusOr<SocketEndpoint> FindPlace(const LogOptions& options) {
   if (options.open_mode == OpenMode::kCreateIfMissing) {
@@ -46,7 +38,7 @@ absl::StatusOr<Log> OpenShared(LogOptions options, const Times& times) {
   EVENTLOG_RETURN_IF_ERROR(place.directory().CheckWritable());
   EVENTLOG_ASSIGN_OR_RETURN(EventFd wake, EventFd::Create());
   const auto engine = std::make_shared<Engine>(std::move(options));
-  const int64_t id = NewProcessId();
+  const int64_t id = SharedProcess::NewId();
   auto made =
       std::make_unique<SharedProcess>(engine.get(), times, id, std::move(place), std::move(wake));
   SharedProcess* const process = made.get();
@@ -56,6 +48,10 @@ absl::StatusOr<Log> OpenShared(LogOptions options, const Times& times) {
   engine->notifier()->Dispatch();
   EVENTLOG_RETURN_IF_ERROR(opened);
   return log;
+}
+
+WriteLimits OwnerLimits(const Log& log) {
+  return HandleAccess::State(log)->role().sharing()->owner_client()->OwnerLimits();
 }
 
 }  // namespace internal::multiprocess

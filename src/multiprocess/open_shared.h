@@ -2,6 +2,7 @@
 #pragma once
 
 #include "absl/status/statusor.h"
+#include "engine/sharing.h"
 #include "eventlog/log.h"
 #include "multiprocess/protocol/times.h"
 
@@ -9,5 +10,7 @@ namespace eventlog::inline v1::internal::multiprocess {
 
 // Like Log::Open with LogOptions::shared, but with custom timeouts instead of the defaults above.
 absl::StatusOr<Log> OpenShared(LogOptions options, const Times& times);
+// Returns the limits of the owner of an open shared log.
+WriteLimits OwnerLimits(const Log& log);
 
 }  // namespace eventlog::inline v1::internal::multiprocess

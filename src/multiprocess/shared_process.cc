@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "base/process.h"
 #include "base/text.h"
 #include "engine/call.h"
+#include "engine/offsets/runner_health.h"
 #include "eventlog/interruptible.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
@@ -29,6 +31,13 @@ bool IsGone(const absl::Status& status) {
 
 }  // namespace
 
+// Does not use LogOptions::random, because a test may give all processes the same seed.
+int64_t SharedProcess::NewId() {
+  char bytes[sizeof(uint64_t)];
+  Random::System()->Fill(absl::MakeSpan(bytes));
+  return 1 + static_cast<int64_t>(LoadLe<uint64_t>(bytes) % Presence::kMaxNumber);
+}
+
 SharedProcess::SharedProcess(Engine* engine, const Times& times, int64_t id, SocketEndpoint place,
                              EventFd wake)
     : engine_(engine),
@@ -36,7 +45,8 @@ SharedProcess::SharedProcess(Engine* engine, const Times& times, int64_t id, Soc
       id_(id),
       place_(std::move(place)),
       wake_fd_(wake.fd()),
-      wake_(std::move(wake)) {}
+      wake_(std::move(wake)),
+      mark_lost_task_(engine->scheduler()->Add([engine] { MarkLostRunners(engine); })) {}
 
 SharedProcess::~SharedProcess() { StopThread(); }
 
@@ -46,26 +56,50 @@ absl::Status SharedProcess::Open() {
 }
 
 void SharedProcess::Run() {
+  while (engine_->is_guest() ? RunAsGuest() : RunAsOwner()) {
+  }
+}
+
+bool SharedProcess::RunAsGuest() {
   absl::Status ended;
   while (engine_->is_guest() && ended.ok()) {
-    ended = KeepSession();
+    if (session_.has_value()) ended = KeepSession();
     EndSession();
     if (!IsGone(ended)) ended = FindOwner(/*is_opening=*/false);
+    yields_ = false;
   }
   session_.reset();
   if (IsGone(ended)) FailAllCalls(ended);
+  return ended.ok();
+}
+
+bool SharedProcess::RunAsOwner() {
   GuestServer* server = nullptr;
   {
     MutexLock lock(&mutex_);
     server = server_.get();
   }
-  if (server == nullptr) return;
   const auto resume = [this] {
     engine_->ResumeGroups();
     MutexLock lock(&mutex_);
     resumed_.NotifyAll();
   };
   server->Run(resume, [this] { CheckAsOwner(); });
+  std::unique_ptr<LogTailer> tailer = step_down_.TakePrepared();
+  if (tailer == nullptr) return false;
+  generation_ = engine_->generation();
+  yields_ = true;
+  link_.SetOwner({});
+  consumers_.BecomeGuest();
+  engine_->StepDown(std::move(tailer), [this] {
+    owner_presence_.reset();
+    MutexLock lock(&mutex_);
+    server_.reset();
+  });
+  engine_->notifier()->ReportSoon(
+      {.kind = LogEvent::Kind::kSteppedDown,
+       .message = "this process has become a guest, so that another can serve Kafka clients"});
+  return true;
 }
 
 // --- Checking the directory
@@ -124,7 +158,7 @@ absl::Status SharedProcess::FindOwner(bool is_opening) {
   if (!is_opening && DescriptorLimit() < kUsualDescriptorLimit) search.next_lock += kHeadStart;
   search.next_refresh = search.begun + absl::Milliseconds(100);
   while (!stops_.load()) {
-    absl::Status found = Now() >= search.next_lock ? TryToOwn(&search) : absl::UnavailableError("");
+    absl::Status found = MayTryLock(search) ? TryToOwn(&search) : absl::UnavailableError("");
     if (found.ok()) return found;
     EVENTLOG_RETURN_IF_ERROR(HandleFailedAttempt(found, &search));
     found = TryToJoin(&search);
@@ -147,6 +181,12 @@ absl::Status SharedProcess::FindOwner(bool is_opening) {
     Wait(std::clamp((Now() - search.begun) / 10, absl::Microseconds(300), absl::Milliseconds(10)));
   }
   return ClosedError("the log");
+}
+
+// The owner that steps down listens until it releases the lock.
+bool SharedProcess::MayTryLock(const Search& search) const {
+  return Now() >= search.next_lock &&
+         (!yields_ || Now() >= search.last_listener + times_.for_guests);
 }
 
 absl::Status SharedProcess::HandleFailedAttempt(const absl::Status& failed, Search* search) {
@@ -211,11 +251,22 @@ absl::Status SharedProcess::TryToOwn(Search* search) {
   return IsGone(owned) ? owned : Annotate(owned, "this process cannot take over the log");
 }
 
+absl::StatusOr<std::unique_ptr<GuestServer>> SharedProcess::OpenServer(int64_t owner) {
+  const auto prepare_step_down = [this](Gate* requests) {
+    EVENTLOG_RETURN_IF_ERROR(CheckNotMoved());  // only the owner can continue there
+    return step_down_.Prepare(requests);
+  };
+  return GuestServer::Open(
+      {engine_, &place_, id_, owner, times_, mark_lost_task_, prepare_step_down});
+}
+
 absl::Status SharedProcess::BecomeOwner(LockedDirectory locked, bool is_opening) {
   EVENTLOG_RETURN_IF_ERROR(CheckNotMoved());
+  // A guest that was suspended must not mistake this owner for an earlier one in this process.
+  const int64_t owner = NewId();
   // On failure, `server` is destroyed before `locked` releases the lock, so it cannot remove the
   // socket of the next owner.
-  EVENTLOG_ASSIGN_OR_RETURN(auto server, GuestServer::Open(engine_, &place_, id_, times_));
+  EVENTLOG_ASSIGN_OR_RETURN(auto server, OpenServer(owner));
   const Announcements announcements = server->announcements();
   const auto claim = [&] {
     consumers_.BecomeOwner(generation_ + 1 == announcements.proof->generation());
@@ -230,12 +281,14 @@ absl::Status SharedProcess::BecomeOwner(LockedDirectory locked, bool is_opening)
   owner_presence_.emplace(SegmentsDirectory(engine_->options().directory)).Show(id_);
   {
     MutexLock lock(&mutex_);
+    proof_ = server->proof();
     server_ = std::move(server);
     if (stops_.load()) server_->Stop();
   }
   NoteLife();
   link_.SetAccess(absl::OkStatus());
-  link_.SetOwner({id_, "this process"});  // for the calls that are waiting
+  link_.SetLimits({engine_->options().max_record_bytes, engine_->options().max_write_bytes});
+  link_.SetOwner({owner, "this process", /*is_this_process=*/true});  // for the waiting calls
   engine_->notifier()->ReportSoon({.kind = LogEvent::Kind::kOwner,
                                    .message = is_opening ? "this process is the owner of the log"
                                                          : "this process has taken over the log"});
@@ -277,12 +330,12 @@ absl::Status SharedProcess::BecomeGuest(bool is_opening) {
     proof_ = session_->proof();
   }
   if (is_opening) {
-    const auto synced = [this](uint64_t generation) { return SyncedByOwner(generation); };
-    EVENTLOG_RETURN_IF_ERROR(engine_->OpenAsGuest(synced, session_->welcome()->log_ms));
+    EVENTLOG_RETURN_IF_ERROR(engine_->OpenAsGuest(synced_, session_->welcome()->log_ms));
   }
   engine_->role().tailer()->UseChangeTable(session_->changes());
   has_reported_failure_ = false;
   NoteLife();
+  link_.SetLimits(session_->welcome()->limits);
   link_.SetOwner({session_->owner(), session_->peer()});
   engine_->notifier()->sleepers()->Notify();  // share consumers can request jobs again
   return absl::OkStatus();
@@ -314,6 +367,7 @@ absl::Status SharedProcess::KeepSession() {
 void SharedProcess::EndSession() {
   if (!session_.has_value()) return;
   generation_ = session_->generation();
+  if (session_->successor() != 0) yields_ = session_->successor() != id_;
   if (Tailer* const tailer = engine_->role().tailer()) tailer->UseChangeTable(nullptr);
   session_.reset();
 }
@@ -362,7 +416,7 @@ void SharedProcess::AwaitGuests() {
   // thread, which then cannot handle the reconnecting guests.
   const absl::Duration end = Now() + 2 * times_.for_guests;
   MutexLock lock(&mutex_);
-  while (engine_->shares()->is_held() && !stops_.load() && Now() < end) {
+  while (engine_->shares()->is_held() && !engine_->is_guest() && !stops_.load() && Now() < end) {
     resumed_.WaitFor(&mutex_, end - Now());
   }
 }

@@ -5,6 +5,8 @@
 //      Open: an owner responds ---> guest --> the owner exits: search ------+
 //                                     ^                                     | another process wins
 //                                     +--- re-registers its consumers <-----+
+//
+// An owner that steps down for a guest's Kafka server searches too, as a guest.
 #pragma once
 
 #include <atomic>
@@ -24,14 +26,17 @@
 #include "multiprocess/guest/remote_owner.h"
 #include "multiprocess/guest/session.h"
 #include "multiprocess/owner/guest_server.h"
+#include "multiprocess/owner/step_down.h"
 #include "multiprocess/protocol/times.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 
 class SharedProcess final : public Sharing {
  public:
-  // The engine must outlive this object. `id` must be unique among the processes, from 1 to
-  // Presence::kMaxNumber.
+  // Returns a random number from 1 to Presence::kMaxNumber.
+  static int64_t NewId();
+
+  // The engine must outlive this object. `id` is from NewId.
   SharedProcess(Engine* engine, const Times& times, int64_t id, SocketEndpoint place, EventFd wake);
   ~SharedProcess() override;
 
@@ -59,14 +64,19 @@ class SharedProcess final : public Sharing {
   };
 
   void Run() EVENTLOG_LOCKS(mutex_);
+  // These return once the role has changed, or with false if the thread must end.
+  bool RunAsGuest() EVENTLOG_LOCKS(mutex_);
+  bool RunAsOwner() EVENTLOG_LOCKS(mutex_);
   // Returns once this process has a session or is the owner. Fails with FailedPrecondition
   // (kClosed) or NotFound (kDirectoryNotFound), and during Open with any error of Log::Open.
   absl::Status FindOwner(bool is_opening) EVENTLOG_LOCKS(mutex_);
+  bool MayTryLock(const Search& search) const;
   // These try once to become the owner, or to connect to the owner as a guest. They return
   // Unavailable if the attempt should simply be repeated.
   absl::Status TryToOwn(Search* search) EVENTLOG_LOCKS(mutex_);
   absl::Status TryToJoin(Search* search) EVENTLOG_LOCKS(mutex_);
   absl::Status BecomeOwner(LockedDirectory locked, bool is_opening) EVENTLOG_LOCKS(mutex_);
+  absl::StatusOr<std::unique_ptr<GuestServer>> OpenServer(int64_t owner);
   absl::Status BecomeGuest(bool is_opening) EVENTLOG_LOCKS(mutex_);
   // Handles a failed attempt. Returns OK if the search should continue.
   absl::Status HandleFailedAttempt(const absl::Status& failed, Search* search);
@@ -104,10 +114,14 @@ class SharedProcess final : public Sharing {
   OwnerLink link_{engine_, &place_, id_, times_, &wake_};
   ConsumerRegistry consumers_{engine_, &link_, id_, &wake_};
   RemoteOwner owner_{engine_, &link_, &consumers_};
+  const inspect::SyncedByWriter synced_ = [this](uint64_t of) { return SyncedByOwner(of); };
+  StepDown step_down_{engine_, synced_, times_.between_tries};
+  const Scheduler::TaskId mark_lost_task_;
 
   // Accessed only by the thread, or by Open before the thread starts.
   std::optional<Session> session_;
   uint64_t generation_ = 0;  // log generation under the previous owner
+  bool yields_ = false;      // that owner has stepped down for another process
   LivenessProbe silence_{&place_};
   bool has_reported_failure_ = false;
   std::optional<Presence> owner_presence_;  // tells Open that a shared log has an owner
@@ -119,7 +133,7 @@ class SharedProcess final : public Sharing {
   mutable Mutex mutex_;
   CondVar resumed_;
   std::unique_ptr<GuestServer> server_ ABSL_GUARDED_BY(mutex_);  // null in a guest
-  std::shared_ptr<SharedMemory> proof_ ABSL_GUARDED_BY(mutex_);  // from the guest's latest owner
+  std::shared_ptr<SharedMemory> proof_ ABSL_GUARDED_BY(mutex_);  // from the latest owner
 };
 
 }  // namespace eventlog::inline v1::internal::multiprocess

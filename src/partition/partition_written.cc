@@ -53,6 +53,13 @@ void DropSealed(const WrittenPartition& written, Tail* tail) {
 
 }  // namespace
 
+void Partition::StopWriting() {
+  MutexLock lock(&mutex_);
+  has_external_writer_ = true;
+  ends_.announcer()->Start(nullptr, name_.topic_id, name_.identity.partition, 0);
+  Restart(log_start_offset(), high_watermark());
+}
+
 void Partition::PublishWritten(const WrittenPartition& written) {
   MutexLock segment_lock(&segment_mutex_);
   const int64_t cut = written.recovered_upto.value_or(high_watermark());
@@ -70,7 +77,7 @@ void Partition::PublishWritten(const WrittenPartition& written) {
   {
     MutexLock lock(&mutex_);
     if (deleted_) return;
-    has_external_writer_ = true;
+    has_external_writer_.store(true, std::memory_order_release);
     unreadable_ = OwnCopy(written.unreadable);
     if (leader_epoch_.exchange(written.leader_epoch) != written.leader_epoch) {
       ends_.waiters()->NotifyLocked(&wakeups);

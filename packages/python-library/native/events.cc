@@ -14,6 +14,7 @@ int LevelOf(LogEvent::Kind kind) {
       return kDebug;
     case LogEvent::Kind::kRecovered:
     case LogEvent::Kind::kOwner:
+    case LogEvent::Kind::kSteppedDown:
       return kInfo;
     case LogEvent::Kind::kOwnerSilent:
     case LogEvent::Kind::kErasureIncomplete:

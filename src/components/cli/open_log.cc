@@ -1,5 +1,6 @@
 #include "cli/open_log.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_split.h"
@@ -87,6 +88,21 @@ absl::StatusOr<Log> OpenToRun(LogOptions options) {
     }
   };
   return OpenLog(std::move(options), LogAccess::kExclusive);
+}
+
+absl::StatusOr<Log> OpenToOwn(const std::string& directory) {
+  LogOptions options = {.directory = directory, .shared = true};
+  EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenToRun(options));
+  const auto limits = internal::multiprocess::OwnerLimits(log);
+  if (limits.max_record_bytes <= options.max_record_bytes &&
+      limits.max_write_bytes <= options.max_write_bytes) {
+    return log;
+  }
+  EVENTLOG_RETURN_IF_ERROR(log.Close());
+  options.max_record_bytes = std::max(options.max_record_bytes, limits.max_record_bytes);
+  options.max_write_bytes = std::max(options.max_write_bytes, limits.max_write_bytes);
+  options.tuning.journal_bytes = std::max(options.tuning.journal_bytes, 2 * limits.max_write_bytes);
+  return OpenToRun(std::move(options));
 }
 
 absl::Status ReopenIfPoisoned(Log* log) {

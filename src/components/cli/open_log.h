@@ -25,6 +25,9 @@ absl::StatusOr<Log> OpenExistingLog(const std::string& directory);
 // Opens a log for a long-running command, which prints storage errors. It is shared only with
 // `options.shared`.
 absl::StatusOr<Log> OpenToRun(LogOptions options);
+// Like OpenToRun, for a command that becomes the owner of a shared log. It keeps the current
+// owner's size limits if they are above the defaults, because the application relies on them.
+absl::StatusOr<Log> OpenToOwn(const std::string& directory);
 // Reopens the log if a disk error has poisoned it (made it reject writes). The error may be
 // transient, and no other code in this process would reopen the log. Returns an error if the server
 // cannot continue.

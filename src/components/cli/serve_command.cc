@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <map>
+#include <optional>
 #include <sstream>
 #include <string>
 #include <string_view>
@@ -168,25 +169,28 @@ absl::StatusOr<int> RunToEnd(const std::vector<std::string>& command, const Vari
 }
 
 absl::StatusOr<Log> OpenServedLog(const ServeCommand& command) {
+  if (command.shared) return OpenToOwn(command.first);
   const OpenMode mode = command.read_only ? OpenMode::kReadOnly : OpenMode::kCreateIfMissing;
-  absl::StatusOr<Log> log =
-      OpenToRun({.directory = command.first, .open_mode = mode, .shared = command.shared});
-  if (ReasonOf(log.status()) != ErrorReason::kLocked || command.shared) return log;
+  absl::StatusOr<Log> log = OpenToRun({.directory = command.first, .open_mode = mode});
+  if (ReasonOf(log.status()) != ErrorReason::kLocked) return log;
   return internal::Annotate(log.status(),
                             "serve needs exclusive access; pass --shared to share the log with a "
                             "Python or other shared-mode process");
 }
 
-// Only the owner of a shared log can serve it. Returns false if a signal ends the wait.
-absl::StatusOr<bool> AwaitOwnership(Log* log, absl::FunctionRef<absl::Status()> health_check) {
-  if (!log->options().shared || log->is_owner()) return true;
-  Note("waiting until the owner of the log exits; start other processes with may_own = false");
-  while (!log->is_owner()) {
-    if (StopRequested()) return false;
+// Waits while the owner of a shared log does not step down. Returns nullopt if a signal ends the
+// wait.
+absl::StatusOr<std::optional<KafkaServer>> StartServer(
+    Log* log, const KafkaServerOptions& options, absl::FunctionRef<absl::Status()> health_check) {
+  for (std::string noted; !StopRequested(); absl::SleepFor(absl::Milliseconds(100))) {
+    absl::StatusOr<KafkaServer> server = KafkaServer::Start(*log, options);
+    if (server.ok()) return std::optional(*std::move(server));
+    if (ReasonOf(server.status()) != ErrorReason::kNotLeader) return server.status();
+    const std::string why(server.status().message());
+    if (std::exchange(noted, why) != why) Note("waiting: " + why);
     EVENTLOG_RETURN_IF_ERROR(health_check());
-    absl::SleepFor(absl::Milliseconds(10));
   }
-  return true;
+  return std::nullopt;
 }
 
 // Blocks while the server runs. If `command` is given, runs it with the address and the other
@@ -218,16 +222,15 @@ absl::StatusOr<int> ServeDirectory(const ServeCommand& command, const KafkaServe
   if (command.shared) {
     EVENTLOG_ASSIGN_OR_RETURN(connectors, Connectors::Start(pipeline, log));
   }
-  EVENTLOG_ASSIGN_OR_RETURN(const bool is_owner, AwaitOwnership(&log, health_check));
-  if (!is_owner) return kExitGood;
-  EVENTLOG_ASSIGN_OR_RETURN(KafkaServer server, KafkaServer::Start(log, options));
+  EVENTLOG_ASSIGN_OR_RETURN(auto server, StartServer(&log, options, health_check));
+  if (!server.has_value()) return kExitGood;
   if (!command.shared) {
     EVENTLOG_ASSIGN_OR_RETURN(connectors, Connectors::Start(pipeline, log));
   }
   EVENTLOG_ASSIGN_OR_RETURN(const int exit_code,
-                            Serve(server.address(), words, output, health_check));
+                            Serve(server->address(), words, output, health_check));
   connectors = Connectors();
-  server.Close();
+  server->Close();
   EVENTLOG_RETURN_IF_ERROR(log.Close());
   return exit_code;
 }

@@ -83,13 +83,13 @@ absl::StatusOr<StoreView> ViewTracker::Current(int64_t commit_end) {
   }
   // The writer publishes a commit as a whole. Other processes can find its first records in a
   // segment before they find the rest in the journal.
-  const bool sees_whole_commits = log_.is_owner();
+  const bool was_owner = log_.is_owner();
   EVENTLOG_ASSIGN_OR_RETURN(const int64_t end, topic_.EndOffset());
   int64_t head = end - 1;
   if (head == view.head) return view;
   const bool is_truncated = head < view.head;  // by a repair in another process
   if (is_truncated) view = {};
-  if (!sees_whole_commits && end > commit_end) {
+  if (end > commit_end && !(was_owner && log_.is_owner())) {
     EVENTLOG_ASSIGN_OR_RETURN(head, LastCompleteCommit(head));
     head = std::max({head, view.head, commit_end - 1});
   }

@@ -80,6 +80,16 @@ absl::Status CheckServerOptions(const KafkaServerOptions& options) {
   return absl::OkStatus();
 }
 
+// Only the owner of a shared log can serve it. The caller must hold a Call.
+absl::Status BecomeOwner(internal::Engine* engine) {
+  if (!engine->is_guest()) return absl::OkStatus();
+  const absl::Status taken = engine->owner_client()->TakeOver();
+  if (!taken.ok()) return internal::Annotate(taken, "cannot become the owner of the shared log");
+  // A guest would lose its groups if this process exited before it has reconnected.
+  engine->groups()->AwaitGuests();
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 Service::Service(std::shared_ptr<internal::Engine> engine, Mark mark,
@@ -127,11 +137,6 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
   }
   const internal::Call call(engine.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  if (engine->is_guest()) {
-    return internal::MakeError(ErrorReason::kNotLeader,
-                               "only the owner of a shared log can serve it to Kafka clients: "
-                               "start the server after LogEvent::Kind::kOwner");
-  }
   EVENTLOG_ASSIGN_OR_RETURN(internal::EventFd records_ready, internal::EventFd::Create());
   // Allow only one server per log. A second server would treat the first one's open transactions
   // and groups as left over from a process that has exited.
@@ -139,6 +144,7 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
     return absl::FailedPreconditionError("another KafkaServer already serves this log");
   }
   Mark mark(engine->is_served());
+  EVENTLOG_RETURN_IF_ERROR(BecomeOwner(engine.get()));
   std::unique_ptr<Service> service;
   EVENTLOG_RETURN_IF_ERROR(net::Loop::Make([&] {
     service.reset(new Service(std::move(engine), std::move(mark), options, std::move(advance),

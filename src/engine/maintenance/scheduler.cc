@@ -15,9 +15,9 @@ absl::Status Scheduler::Start(ThreadName name) {
   return thread_.Start(name, [this] { ThreadMain(); });
 }
 
-Scheduler::TaskId Scheduler::Add(std::function<void()> run) {
+Scheduler::TaskId Scheduler::Add(std::function<void()> run, Runs runs) {
   MutexLock lock(&mutex_);
-  tasks_.push_back({std::move(run)});
+  tasks_.push_back({std::move(run), runs});
   return tasks_.size() - 1;
 }
 
@@ -33,7 +33,7 @@ void Scheduler::Schedule(TaskId task, absl::Duration delay) {
 
 absl::Duration Scheduler::NextDue() const {
   absl::Duration next = absl::InfiniteDuration();
-  for (const Task& task : tasks_) next = std::min(next, task.due);
+  for (const Task& task : tasks_) next = std::min(next, DueOf(task));
   return next;
 }
 
@@ -51,10 +51,11 @@ bool Scheduler::RunOneDue() {
     std::function<void()> run;
     {
       MutexLock lock(&mutex_);
-      const absl::Duration now = clock_->Monotonic();
-      auto due = std::min_element(tasks_.begin(), tasks_.end(),
-                                  [](const Task& a, const Task& b) { return a.due < b.due; });
-      if (stopped_ || due == tasks_.end() || due->due > now) return false;
+      auto due = tasks_.begin();
+      for (auto task = due; task != tasks_.end(); ++task) {
+        if (DueOf(*task) < DueOf(*due)) due = task;
+      }
+      if (stopped_ || due == tasks_.end() || DueOf(*due) > clock_->Monotonic()) return false;
       due->due = absl::InfiniteDuration();
       run = due->run;
     }
@@ -107,6 +108,22 @@ void Scheduler::ThreadMain() {
 void Scheduler::RunAlone(absl::FunctionRef<void()> work) {
   MutexLock running(&run_mutex_);
   work();
+}
+
+void Scheduler::HoldWriterTasks() {
+  {
+    MutexLock lock(&mutex_);
+    is_held_ = true;
+  }
+  MutexLock running(&run_mutex_);
+}
+
+void Scheduler::ResumeWriterTasks() {
+  Wakeups wakeups;
+  MutexLock lock(&mutex_);
+  is_held_ = false;
+  changed_.NotifyOne();
+  waiters_.NotifyLocked(&wakeups);
 }
 
 void Scheduler::Stop() {

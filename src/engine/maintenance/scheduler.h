@@ -21,6 +21,7 @@ namespace eventlog::inline v1::internal {
 class Scheduler {
  public:
   using TaskId = std::size_t;
+  enum class Runs { kInWriter, kInAnyRole };
 
   // `after_task` runs after each task, on the same thread and with no lock held. Application
   // callbacks must be run from `after_task` and not from a task, because they may block or call
@@ -32,7 +33,7 @@ class Scheduler {
   // runs them. Fails with ResourceExhausted if the thread cannot be created.
   absl::Status Start(ThreadName name = "eventlog-tasks");
   // Adds a task, which becomes due only when it is scheduled. Call it before the first Schedule.
-  TaskId Add(std::function<void()> run);
+  TaskId Add(std::function<void()> run, Runs runs = Runs::kInWriter);
   // Makes the task due after `delay`, unless it is already due earlier.
   void Schedule(TaskId task, absl::Duration delay);
   // Runs all due tasks on the calling thread. A task that reschedules itself without a delay runs
@@ -51,6 +52,9 @@ class Scheduler {
   WaitSet* waiters() { return &waiters_; }
   // Runs `work` while no task is running.
   void RunAlone(absl::FunctionRef<void()> work);
+  // Postpones the tasks of Runs::kInWriter until ResumeWriterTasks. Waits for a running task.
+  void HoldWriterTasks() EVENTLOG_LOCKS(run_mutex_) EVENTLOG_LOCKS(mutex_);
+  void ResumeWriterTasks();
   // Stops the background thread. Waits until a running task has finished, on any thread, and until
   // `after_task` has returned on the background thread. Nothing can be scheduled afterwards. Must
   // not be called from a task or from `after_task`.
@@ -59,9 +63,13 @@ class Scheduler {
  private:
   struct Task {
     std::function<void()> run;
+    Runs runs;
     absl::Duration due = absl::InfiniteDuration();
   };
   void ThreadMain() EVENTLOG_LOCKS(run_mutex_) EVENTLOG_LOCKS(mutex_);
+  absl::Duration DueOf(const Task& task) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return is_held_ && task.runs == Runs::kInWriter ? absl::InfiniteDuration() : task.due;
+  }
   absl::Duration NextDue() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool RunOneDue() EVENTLOG_LOCKS(run_mutex_) EVENTLOG_LOCKS(mutex_);
   void RunAfterTask() const;
@@ -76,6 +84,7 @@ class Scheduler {
   WaitSet waiters_{&mutex_};
   std::vector<Task> tasks_ ABSL_GUARDED_BY(mutex_);
   bool stopped_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_held_ ABSL_GUARDED_BY(mutex_) = false;
   Thread thread_;  // used by Start and Stop
 };
 

@@ -22,7 +22,7 @@ Sender::Sender(const SenderEnvironment& environment)
                                                        /*background=*/true,
                                                        environment_.after_task)),
       scheduler_(own_scheduler_ != nullptr ? own_scheduler_.get() : environment_.scheduler),
-      task_(scheduler_->Add([this] { Run(); })),
+      task_(scheduler_->Add([this] { Run(); }, Scheduler::Runs::kInAnyRole)),
       guest_sends_(environment) {}
 
 absl::Status Sender::Start() {

@@ -51,8 +51,8 @@ class Sender {
   // Whether the send task is due now.
   bool is_scheduled() const { return scheduled_.load(); }
 
-  // Runs the send task until every queued record has a result. No more records may be queued. Call
-  // it after Stop.
+  // Runs the send task until every queued record has a result. No more records may be queued
+  // during the call.
   void RunToEnd() EVENTLOG_LOCKS(run_mutex_) EVENTLOG_LOCKS(mutex_);
   // Reports the error `why` for all records that are not yet acknowledged or rejected. Call it
   // inside RunAlone.

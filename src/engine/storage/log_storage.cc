@@ -90,7 +90,7 @@ PartitionEnvironment LogStorage::MakePartitionEnvironment() {
           .pending_events = environment_.notifier->partition_events(),
           .key_indexes = key_indexes_.get(),
           .key_records = key_records_.get(),
-          .writer = external_writer_,
+          .writer = &external_writer_,
           .errors = &errors_,
           .changes = &changes_,
           .schedule_key_indexing = environment_.schedule_key_indexing};

@@ -53,10 +53,10 @@ class LogStorage {
   void Open(std::unique_ptr<FileSystem> own_file_system);
   // Keeps the lock on the log's directory.
   void SetLock(std::unique_ptr<File> lock) { lock_ = std::move(lock); }
-  // Sets PartitionEnvironment::writer for all partitions that are created afterwards.
-  void SetExternalWriter(ExternalWriterView* writer) { external_writer_ = writer; }
+  // Makes PartitionEnvironment::writer forward to `writer`.
+  void SetExternalWriter(ExternalWriterView* writer) { external_writer_.target = writer; }
   // Makes the owner of a shared log announce its changes to the guests. Call it before the
-  // recovery, and with a default argument if the recovery fails.
+  // recovery, and with a default argument when this process is no longer the owner.
   void AnnounceIn(Announcements announcements = {});
   // Closes everything that could still write to the log's files. Keeps the lock.
   void CloseFiles();
@@ -84,6 +84,13 @@ class LogStorage {
   absl::Status WithReserve(absl::FunctionRef<absl::Status()> work) const;
 
  private:
+  struct ForwardingWriter final : ExternalWriterView {
+    void Reload(const PartitionIdentity& partition) override {
+      if (target != nullptr) target->Reload(partition);
+    }
+    ExternalWriterView* target = nullptr;
+  };
+
   const StorageEnvironment environment_;
   std::unique_ptr<FileSystem> own_file_system_;  // in-memory files, or the locked directory's files
   FileSystem* file_system_ = nullptr;
@@ -98,7 +105,7 @@ class LogStorage {
   std::unique_ptr<Journal> journal_;
   std::unique_ptr<Arena> arena_;
   std::unique_ptr<TopicCatalog> catalog_;
-  ExternalWriterView* external_writer_ = nullptr;
+  ForwardingWriter external_writer_;
   std::shared_ptr<ChangeTable> changes_;
 };
 

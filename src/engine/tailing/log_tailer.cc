@@ -27,13 +27,15 @@ absl::StatusOr<std::unique_ptr<LogTailer>> LogTailer::Open(const TailerEnvironme
 
 LogTailer::LogTailer(const TailerEnvironment& environment,
                      std::unique_ptr<PartitionTailer> partitions)
-    : environment_(environment), partitions_(std::move(partitions)) {
+    : environment_(environment), partitions_(std::move(partitions)) {}
+
+void LogTailer::Attach() {
   environment_.storage->SetExternalWriter(partitions_.get());
   environment_.topics->ReadOnUse([this](const TopicState& topic) { partitions_->Follow(topic); });
 }
 
 void LogTailer::StartTask() {
-  task_ = environment_.scheduler->Add([this] { TailWriter(); });
+  task_ = environment_.scheduler->Add([this] { TailWriter(); }, Scheduler::Runs::kInAnyRole);
   environment_.scheduler->Schedule(task_, absl::ZeroDuration());
 }
 

@@ -35,11 +35,12 @@ struct TailerEnvironment {
 
 class LogTailer final : public Tailer {
  public:
-  // Call it before the log has any topic. A guest passes `synced` (see inspect::LogTail). Fails
-  // like inspect::LogMetadata.
+  // A guest passes `synced` (see inspect::LogTail). Fails like inspect::LogMetadata.
   static absl::StatusOr<std::unique_ptr<LogTailer>> Open(const TailerEnvironment& environment,
                                                          inspect::SyncedByWriter synced = nullptr);
 
+  // Connects the log's topics to this tailer. Call it first, while no other thread uses them.
+  void Attach();
   // Schedules the task that keeps a read-only log up to date. A guest has no such task, because the
   // owner notifies it of changes.
   void StartTask();

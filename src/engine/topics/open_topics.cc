@@ -13,10 +13,19 @@ absl::Status UnknownTopic(std::string_view name) {
   return MakeError(ErrorReason::kUnknownTopic, fmt::format("there is no topic {}", name));
 }
 
+void OpenTopics::ReadOnUse(std::function<void(const TopicState&)> read) {
+  constexpr int kOwnReferences = 2;  // in topics_ and in its copy
+  read_ = std::move(read);
+  for (const auto& [name, topic] : all()) {
+    topic->SetRead(false);
+    if (topic.use_count() > kOwnReferences) Use(topic.get());
+  }
+}
+
 void OpenTopics::Use(TopicState* topic) const {
   if (read_ == nullptr || topic->is_read()) return;
   read_(*topic);
-  topic->NoteRead();
+  topic->SetRead(true);
 }
 
 std::shared_ptr<TopicState> OpenTopics::Peek(std::string_view name) const {

@@ -29,10 +29,11 @@ class OpenTopics {
 
   explicit OpenTopics(Memberships* memberships) : memberships_(memberships) {}
 
-  // For a read-only log, which loads a topic's records on first use. Sets the function that Find
-  // and ById call before they first return a topic. The other methods may return topics whose
-  // records are not loaded yet. Must be called before any lookup.
-  void ReadOnUse(std::function<void(const TopicState&)> read) { read_ = std::move(read); }
+  // For a read-only log or a guest, which load a topic's records on first use. Sets the function
+  // that Find and ById call before they first return a topic, and calls it for the topics that have
+  // a handle already. The other methods may return topics whose records are not loaded yet. Must
+  // not run concurrently with a lookup.
+  void ReadOnUse(std::function<void(const TopicState&)> read) EVENTLOG_LOCKS(mutex_);
 
   // Fails with NotFound (kUnknownTopic).
   absl::StatusOr<std::shared_ptr<TopicState>> Find(std::string_view name) const
@@ -77,7 +78,7 @@ class OpenTopics {
   void Use(TopicState* topic) const EVENTLOG_LOCKS(mutex_);
 
   Memberships* const memberships_;
-  std::function<void(const TopicState&)> read_;  // null unless the log is read-only
+  std::function<void(const TopicState&)> read_;  // null until ReadOnUse
   mutable Mutex mutex_;                          // not held during disk I/O
   Topics topics_ ABSL_GUARDED_BY(mutex_);
   int64_t partition_count_ ABSL_GUARDED_BY(mutex_) = 0;  // of topics_

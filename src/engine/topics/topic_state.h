@@ -83,7 +83,7 @@ class TopicState {
   bool needs_replicas() const { return needs_replicas_.load(std::memory_order_relaxed); }
   // In a read-only log, whether the partitions' records have been loaded.
   bool is_read() const { return is_read_.load(std::memory_order_acquire); }
-  void NoteRead() { is_read_.store(true, std::memory_order_release); }
+  void SetRead(bool is_read) { is_read_.store(is_read, std::memory_order_release); }
   void MarkDeleted() { deleted_.store(true, std::memory_order_release); }
   // Fails with NotFound (kUnknownTopic) once the topic is deleted.
   absl::Status CheckNotDeleted() const {

@@ -39,20 +39,23 @@ void ConsumerRegistry::Registration::SetHasJobs(bool has_jobs) {
 
 absl::StatusOr<std::unique_ptr<ConsumerRegistry::Registration>> ConsumerRegistry::Add(
     RegistrationState state, Membership* member) {
-  const bool has_group = state.member.has_value() || state.worker.has_value();
+  const bool is_new = (state.member.has_value() || state.worker.has_value()) && engine_->is_guest();
   state.id = ++last_number_;
-  state.is_new = has_group;
+  state.is_new = is_new;
   std::unique_ptr<Registration> consumer(new Registration(this, std::move(state), member));
   {
     MutexLock lock(&mutex_);
-    if (has_group && !presence_.has_value()) {
-      presence_.emplace(JournalDirectory(engine_->options().directory)).Show(guest_);
-    }
+    if (is_new) ShowPresence();
     consumers_[consumer->id()] = consumer.get();
     NoteChange(consumer->id());
   }
-  if (has_group) EVENTLOG_RETURN_IF_ERROR(AwaitConfirmed(*consumer));
+  if (is_new) EVENTLOG_RETURN_IF_ERROR(AwaitConfirmed(*consumer));
   return consumer;
+}
+
+void ConsumerRegistry::ShowPresence() {
+  if (presence_.has_value()) return;
+  presence_.emplace(JournalDirectory(engine_->options().directory)).Show(guest_);
 }
 
 absl::Status ConsumerRegistry::AwaitConfirmed(const Registration& consumer) {
@@ -89,7 +92,8 @@ void ConsumerRegistry::NoteClosing() {
 }
 
 void ConsumerRegistry::NoteChange(int64_t id) {
-  if (changed_.empty() && has_session_) monitor_->Set();
+  if (!has_session_) return;  // the next Hello lists all consumers
+  if (changed_.empty()) monitor_->Set();
   changed_.insert(id);
 }
 
@@ -243,6 +247,18 @@ void ConsumerRegistry::BecomeOwner(bool keeps_partitions) {
   }
   jobs_.ClaimIn(engine_);
   confirmed_.NotifyAll();
+}
+
+void ConsumerRegistry::BecomeGuest() {
+  MutexLock lock(&mutex_);
+  std::map<std::string, ShareConsumerOptions> workers;
+  for (const auto& [id, consumer] : consumers_) {
+    const std::optional<ShareConsumerOptions>& worker = consumer->state_.worker;
+    if (worker.has_value()) workers.emplace(worker->group, *worker);
+    if (worker.has_value() || consumer->member_ != nullptr) ShowPresence();
+  }
+  jobs_.MoveOutOf(engine_, workers);
+  if (!jobs_.empty()) ShowPresence();
 }
 
 }  // namespace eventlog::inline v1::internal::multiprocess

@@ -1,7 +1,7 @@
 // The list of a guest's consumers, of which the owner keeps a copy. Consumers only record their
 // changes here. The guest's monitor thread sends the changes to the owner and applies the owner's
 // notifications, so a poll never waits for the owner. After a failover, the whole list is sent to
-// the new owner.
+// the new owner. The owner lists its own consumers too, because it may become a guest.
 #pragma once
 
 #include <atomic>
@@ -63,7 +63,7 @@ class ConsumerRegistry {
 
   // --- For consumers
   // Registers a consumer. The caller must hold a Call (see call.h). If the consumer has a group,
-  // waits for the owner to confirm it, and fails like OwnerClient::Join.
+  // a guest waits for the owner to confirm it, and fails like OwnerClient::Join.
   absl::StatusOr<std::unique_ptr<Registration>> Add(RegistrationState state, Membership* member)
       EVENTLOG_LOCKS(mutex_);
   HeldJobs* jobs() { return &jobs_; }
@@ -100,10 +100,13 @@ class ConsumerRegistry {
   // if no other process was the owner since this guest's last session. Only then do its group
   // members keep their partitions.
   void BecomeOwner(bool keeps_partitions);
+  // Called when this owner steps down, before the next one can start.
+  void BecomeGuest();
 
  private:
   static const RegistrationState& CurrentState(Registration* consumer);
   std::vector<RegistrationState> States() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void ShowPresence() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void NoteChange(int64_t id) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Asks the monitor thread to send the pending changes, and waits briefly for the owner to confirm
   // them. Does not wait for an owner that is known to be unresponsive.

@@ -1,9 +1,17 @@
 #include "multiprocess/guest/held_jobs.h"
 
+#include "engine/topics/topic_state.h"
 #include "eventlog/status_macros.h"
 #include "multiprocess/protocol/claim_jobs.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
+namespace {
+
+ShareRetries RetriesOf(const ShareConsumerOptions& worker) {
+  return {absl::ToInt64Milliseconds(worker.retry_backoff), worker.delivery_count_limit};
+}
+
+}  // namespace
 
 bool HeldJobs::empty() const {
   MutexLock lock(&mutex_);
@@ -23,11 +31,7 @@ bool HeldJobs::Add(int64_t claims, const ShareConsumerOptions& worker,
     Held& held = held_[job.holder];
     if (held.deliveries.empty()) {
       held.holding = {
-          job.holder,
-          worker.group,
-          {job.topic, job.topic_id},
-          job.partition,
-          {absl::ToInt64Milliseconds(worker.retry_backoff), worker.delivery_count_limit}};
+          job.holder, worker.group, {job.topic, job.topic_id}, job.partition, RetriesOf(worker)};
     }
     held.deliveries[job.offset] = job.deliveries;
   }
@@ -90,6 +94,25 @@ void HeldJobs::ClaimIn(Engine* engine) {
   const WorkerProcessId process = engine->queues()->own_process()->id();
   for (const Holding& holding : Claim()) ClaimJobs(holding, process, engine).IgnoreError();
   held_.clear();
+}
+
+void HeldJobs::MoveOutOf(Engine* engine,
+                         const std::map<std::string, ShareConsumerOptions>& workers) {
+  std::map<int32_t, std::string> names;
+  for (const auto& [name, topic] : engine->topics().all()) names[topic->id()] = name;
+  MutexLock lock(&mutex_);
+  const auto add = [&](const ShareStateKey& key,
+                       const HeldOffset& job) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    const auto worker = workers.find(key.group);
+    Held& held = held_[job.holder];
+    held.holding = {job.holder,
+                    key.group,
+                    {names[key.topic_id], key.topic_id},
+                    key.partition,
+                    worker == workers.end() ? ShareRetries() : RetriesOf(worker->second)};
+    held.deliveries[job.offset] = job.deliveries;
+  };
+  engine->shares()->LoseJobsOf(engine->queues()->own_process()->id(), add);
 }
 
 }  // namespace eventlog::inline v1::internal::multiprocess

@@ -38,6 +38,9 @@ class HeldJobs {
   std::vector<Holding> ClaimFromOwner();
   // Moves the jobs into the engine's own queues after this process has become the owner.
   void ClaimIn(Engine* engine);
+  // The reverse of ClaimIn, when this process steps down. `workers` has the options of its share
+  // consumers by group.
+  void MoveOutOf(Engine* engine, const std::map<std::string, ShareConsumerOptions>& workers);
 
  private:
   struct Held {

@@ -73,7 +73,7 @@ absl::Status OwnerLink::Wait::Tick(bool has_begun) {
 
 bool OwnerLink::Wait::HasProgressed(bool has_begun) const {
   if (link_->is_recovering_) return true;
-  return has_begun && (link_->owner_.id == link_->guest_ || link_->message_ns_ > last_tick_ns_);
+  return has_begun && (link_->owner_.is_this_process || link_->message_ns_ > last_tick_ns_);
 }
 
 absl::Status OwnerLink::Wait::CheckTimeout() const {
@@ -235,11 +235,12 @@ absl::StatusOr<OwnerLink::Line> OwnerLink::Connect(const Owner& owner, std::size
   // A limit on the size of files (RLIMIT_FSIZE) also applies to shared memory.
   const bool has_mailboxes =
       std::cmp_less_equal(receipt_bytes + sizeof(Mailboxes), FileSizeLimit());
+  // Connect first, because every call retries this until the owner's exit is noticed.
+  EVENTLOG_ASSIGN_OR_RETURN(std::unique_ptr<Channel> channel, ConnectToOwner(*place_));
   std::optional<OwnedDescriptor> descriptor;
   EVENTLOG_ASSIGN_OR_RETURN(
       auto memory,
       SharedMemory::Create(receipt_bytes + (has_mailboxes ? sizeof(Mailboxes) : 0), &descriptor));
-  EVENTLOG_ASSIGN_OR_RETURN(std::unique_ptr<Channel> channel, ConnectToOwner(*place_));
   channel->RejectDescriptors();
   EVENTLOG_ASSIGN_OR_RETURN(auto message, Await(channel.get(), owner.id, nullptr, wait));
   if (!message.has_value()) return gone;
@@ -276,6 +277,16 @@ absl::Status OwnerLink::failure() const {
 absl::Status OwnerLink::CheckWritable() const {
   MutexLock lock(&mutex_);
   return OwnCopy(!failure_.ok() ? failure_ : !access_.ok() ? access_ : health_);
+}
+
+WriteLimits OwnerLink::limits() const {
+  MutexLock lock(&mutex_);
+  return limits_;
+}
+
+void OwnerLink::SetLimits(const WriteLimits& limits) {
+  MutexLock lock(&mutex_);
+  limits_ = limits;
 }
 
 void OwnerLink::SetOwner(Owner owner) {

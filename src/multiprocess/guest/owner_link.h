@@ -37,6 +37,7 @@ class OwnerLink {
   struct Owner {
     int64_t id = 0;         // 0 if there is none
     std::string name = {};  // "process 4711"
+    bool is_this_process = false;
   };
 
   // Setting the event wakes the monitor thread, which watches the owner. The pointers must outlive
@@ -61,8 +62,11 @@ class OwnerLink {
   absl::Status failure() const;
   // Implements OwnerClient::CheckWritable.
   absl::Status CheckWritable() const;
+  // Implements OwnerClient::OwnerLimits.
+  WriteLimits limits() const;
 
   // --- For the monitor thread
+  void SetLimits(const WriteLimits& limits);
   // Routes calls to this owner from now on. Without one, calls wait for the next owner.
   void SetOwner(Owner owner);
   void SetFailure(const absl::Status& failure);
@@ -125,6 +129,7 @@ class OwnerLink {
   mutable Mutex mutex_;
   CondVar all_left_;
   Owner owner_ ABSL_GUARDED_BY(mutex_);
+  WriteLimits limits_ ABSL_GUARDED_BY(mutex_);
   // When the last message from owner_ arrived.
   int64_t message_ns_ ABSL_GUARDED_BY(mutex_) = 0;
   bool is_recovering_ ABSL_GUARDED_BY(mutex_) = false;

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "engine/topics/topic_state.h"
 #include "fmt/format.h"
+#include "io/directory_lock.h"
 #include "multiprocess/guest/guest_worker.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
@@ -367,6 +368,25 @@ absl::Status RemoteOwner::Reopen() {
   EVENTLOG_RETURN_IF_ERROR(Change(ReopenLog()).status());
   link_->SetHealth(absl::OkStatus());
   return absl::OkStatus();
+}
+
+absl::Status RemoteOwner::TakeOver() {
+  const LogOptions& options = engine_->options();
+  if (!options.may_own) return MakeError(ErrorReason::kInvalidOption, "may_own is false");
+  EVENTLOG_RETURN_IF_ERROR(CheckRootOwnsDirectory(options.directory));
+  const auto check_limits = [&] {
+    const WriteLimits limits = link_->limits();
+    if (options.max_record_bytes >= limits.max_record_bytes &&
+        options.max_write_bytes >= limits.max_write_bytes) {
+      return absl::OkStatus();
+    }
+    return MakeError(
+        ErrorReason::kInvalidOption,
+        fmt::format("the other processes may rely on the owner's limits; open the log with at "
+                    "least its max_record_bytes ({}) and max_write_bytes ({})",
+                    limits.max_record_bytes, limits.max_write_bytes));
+  };
+  return Change(multiprocess::TakeOver(), check_limits, /*parts=*/0, WaitPolicy::kForCall).status();
 }
 
 absl::Status RemoteOwner::CheckWritable() const { return link_->CheckWritable(); }

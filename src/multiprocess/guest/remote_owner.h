@@ -44,6 +44,8 @@ class RemoteOwner final : public OwnerClient {
   absl::Status EraseRecords(const TopicState& topic, absl::Span<const int64_t> offsets) override;
   absl::Status RunMaintenance(absl::Duration budget) override;
   absl::Status Reopen() override;
+  absl::Status TakeOver() override;
+  WriteLimits OwnerLimits() const override { return link_->limits(); }
 
   absl::Status Commit(const ConsumerGroupMetadata& member,
                       std::vector<TopicPartitionOffset> offsets, WaitPolicy wait_policy) override;

@@ -110,6 +110,8 @@ absl::Status Session::TakeWelcome(std::string_view message) {
 absl::Status Session::TakeNotification(std::string_view message) {
   Notification notification;
   if (!Decode(message, &notification)) return MalformedMessage(*channel_);
+  successor_ = notification.successor;
+  if (successor_ != 0) return absl::OkStatus();
   is_listening_ = false;
   // Ignore other refresh errors here: read calls encounter and report them themselves.
   const int64_t before = PublishedRecords(*engine_);

@@ -46,6 +46,8 @@ class Session {
   // group members hold only partitions that the current owner has confirmed.
   uint64_t generation() const { return generation_; }
   int64_t owner() const { return owner_; }
+  // See Notification::successor.
+  int64_t successor() const { return successor_; }
   const std::shared_ptr<SharedMemory>& proof() const { return proof_; }
   // Null if the owner has no change table.
   const std::shared_ptr<ChangeTable>& changes() const { return changes_; }
@@ -63,6 +65,7 @@ class Session {
   ConsumerRegistry* const consumers_;
   uint64_t generation_;
   int64_t owner_ = 0;
+  int64_t successor_ = 0;
   std::optional<Welcome> welcome_;
   std::shared_ptr<SharedMemory> proof_;
   std::shared_ptr<ChangeTable> changes_;

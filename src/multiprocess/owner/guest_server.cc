@@ -25,11 +25,10 @@ int64_t SpinNsAfter(const Request& request) {
   return TraitsOf(request).uses_session ? 4 * kSpinNs : kSpinNs;
 }
 
-// Marks the line's request as begun, or returns why it must not be executed.
-absl::Status BeginRequest(ServedLine* line, const Call& call) {
-  if (!call.status().ok() && !std::holds_alternative<ReopenLog>(*line->request())) {
-    return call.status();
-  }
+// Marks the line's request as begun, or returns why it must not be executed. `entered` is the
+// status of the caller's Call.
+absl::Status BeginRequest(ServedLine* line, const absl::Status& entered) {
+  if (!entered.ok() && !std::holds_alternative<ReopenLog>(*line->request())) return entered;
   if (line->page()->Begin()) return absl::OkStatus();
   return absl::CancelledError("the guest cancelled the request before it began");
 }
@@ -47,24 +46,23 @@ absl::StatusOr<std::shared_ptr<SharedMemory>> MapLineMemory(
 
 }  // namespace
 
-GuestServer::GuestServer(Engine* engine, const Times& times, std::unique_ptr<OwnerMemory> memory,
+GuestServer::GuestServer(const GuestServerOptions& options, std::unique_ptr<OwnerMemory> memory,
                          Poller poller, EventFd changes_wake, EventFd jobs_wake)
-    : engine_(engine),
-      times_(times),
+    : engine_(options.engine),
+      options_(options),
       memory_(std::move(memory)),
       poller_(std::move(poller)),
       changes_wake_(std::move(changes_wake)),
       jobs_wake_(std::move(jobs_wake)),
-      sessions_({.engine = engine,
+      sessions_({.engine = engine_,
                  .changes_wake = &changes_wake_.event,
                  .jobs_wake = &jobs_wake_.event,
+                 .after_exit = options.after_exit,
                  .proof = memory_->proof(),
                  .proof_descriptor = memory_->proof_descriptor(),
                  .count = &guests_}) {}
 
-absl::StatusOr<std::unique_ptr<GuestServer>> GuestServer::Open(Engine* engine,
-                                                               const SocketEndpoint* place,
-                                                               int64_t owner, const Times& times) {
+absl::StatusOr<std::unique_ptr<GuestServer>> GuestServer::Open(const GuestServerOptions& options) {
   auto memory = std::make_unique<OwnerMemory>();
   EVENTLOG_RETURN_IF_ERROR(memory->Create());
   EVENTLOG_ASSIGN_OR_RETURN(Poller poller, Poller::Create());
@@ -73,15 +71,15 @@ absl::StatusOr<std::unique_ptr<GuestServer>> GuestServer::Open(Engine* engine,
   if (!poller.Arm({changes_wake.fd()}, kChangesId) || !poller.Arm({jobs_wake.fd()}, kJobsId)) {
     return ErrnoError(ENOMEM, "watch", "an eventfd");
   }
-  std::unique_ptr<GuestServer> server(new GuestServer(engine, times, std::move(memory),
-                                                      std::move(poller), std::move(changes_wake),
+  std::unique_ptr<GuestServer> server(new GuestServer(options, std::move(memory), std::move(poller),
+                                                      std::move(changes_wake),
                                                       std::move(jobs_wake)));
   EVENTLOG_ASSIGN_OR_RETURN(server->acceptor_,
-                            Acceptor::Open({.place = place,
-                                            .owner = owner,
+                            Acceptor::Open({.place = options.place,
+                                            .owner = options.owner,
                                             .wake = &server->changes_wake_.event,
                                             .memory = server->memory_.get(),
-                                            .check_interval = times.check_interval}));
+                                            .check_interval = options.times.check_interval}));
   return server;
 }
 
@@ -94,9 +92,9 @@ void GuestServer::Run(std::function<void()> resume, std::function<void()> check)
   {
     MutexLock lock(&mutex_);
     const absl::Duration now = Clock::System()->Monotonic();
-    sessions_.AwaitReconnects(now + times_.for_guests, std::move(resume));
+    sessions_.AwaitReconnects(now + options_.times.for_guests, std::move(resume));
     check_ = std::move(check);
-    next_check_ = now + times_.check_interval;
+    next_check_ = now + options_.times.check_interval;
   }
   Serve(/*is_standby=*/false);
   // Join the threads without the lock, which they need to finish.
@@ -113,7 +111,7 @@ void GuestServer::Run(std::function<void()> resume, std::function<void()> check)
   greeted_.clear();
   lines_.Clear();
   commits_ = {};
-  sessions_.Clear();
+  sessions_.Clear(successor_.load());
 }
 
 void GuestServer::Serve(bool is_standby) {
@@ -121,10 +119,13 @@ void GuestServer::Serve(bool is_standby) {
   Lines commit;
   for (bool waits = false; Dispatch(waits ? AwaitEvents(&loop) : Poller::Ids(), &loop, &commit);) {
     waits = commit.empty();
+    if (waits && loop.immediate.empty()) continue;
+    if (!requests_.Enter().ok()) break;
     for (const Line& line : loop.immediate) Execute(line, waits ? &loop.spinner : nullptr);
     loop.immediate.clear();
+    if (!waits) Commit(commit, std::ssize(commit) <= max_mailboxes_ ? &loop.spinner : nullptr);
+    requests_.Leave();
     if (waits) continue;
-    Commit(commit, std::ssize(commit) <= max_mailboxes_ ? &loop.spinner : nullptr);
     MutexLock lock(&mutex_);
     commits_.End();
     for (const int64_t guest : loop.paused) sessions_.Resume(guest);
@@ -288,7 +289,7 @@ void GuestServer::RunDueTasks() {
     const absl::Duration now = Clock::System()->Monotonic();
     while (sessions_.due() <= now) sessions_.Step(Clock::System()->Monotonic());
     if (next_check_ <= now) {
-      next_check_ = now + times_.check_interval;
+      next_check_ = now + options_.times.check_interval;
       request_threads_.Join(/*all=*/false);
       check_();
     }
@@ -305,6 +306,7 @@ void GuestServer::Execute(const Line& line, MailboxSpinner* spinner) {
   if (std::holds_alternative<AppendRecords>(request)) return ExecuteAppend(line, spinner);
   if (std::holds_alternative<TakeJobs>(request)) return ExecuteTake(line, spinner);
   if (TraitsOf(request).execution == Execution::kImmediate) return ExecuteAdmin(line, spinner);
+  if (std::holds_alternative<TakeOver>(request)) return ExecuteTakeOver(line);
   RunOnOwnThread([this, line] { ExecuteAdmin(line, nullptr); });
 }
 
@@ -314,7 +316,7 @@ void GuestServer::ExecuteAppend(const Line& line, MailboxSpinner* spinner) {
     MutexLock lock(&mutex_);
     Respond(line, response, spinner);
   };
-  if (absl::Status begun = BeginRequest(line.get(), call); !begun.ok()) {
+  if (absl::Status begun = BeginRequest(line.get(), call.status()); !begun.ok()) {
     return respond({std::move(begun)});
   }
   CommitBatch batch(engine_);
@@ -323,7 +325,7 @@ void GuestServer::ExecuteAppend(const Line& line, MailboxSpinner* spinner) {
 }
 
 void GuestServer::ExecuteAdmin(const Line& line, MailboxSpinner* spinner) {
-  const absl::Status begun = BeginRequest(line.get(), Call(engine_));
+  const absl::Status begun = BeginRequest(line.get(), Call(engine_).status());
   const Response response =
       begun.ok() ? RunAdminRequest(*line->request(), *line->page(), engine_) : Response{begun};
   MutexLock lock(&mutex_);
@@ -337,7 +339,7 @@ void GuestServer::ExecuteTake(const Line& line, MailboxSpinner* spinner) {
     // otherwise be applied before the jobs are acquired.
     const Call call(engine_);
     MutexLock lock(&mutex_);
-    const absl::Status begun = BeginRequest(line.get(), call);
+    const absl::Status begun = BeginRequest(line.get(), call.status());
     const ServedGuest* const guest = sessions_.Find(line->guest());
     if (begun.ok() && guest != nullptr) {
       worker = guest->FindWorker(std::get<TakeJobs>(*line->request()).consumer);
@@ -346,6 +348,27 @@ void GuestServer::ExecuteTake(const Line& line, MailboxSpinner* spinner) {
     sessions_.Pause(line->guest());
   }
   PollJobs(line, worker, DeadLetters::kDefer, spinner);
+}
+
+// Its thread stays outside requests_, because it waits until all others have left.
+void GuestServer::ExecuteTakeOver(const Line& line) {
+  const auto take_over = [this, line] {
+    absl::Status status = BeginRequest(line.get(), absl::OkStatus());
+    const bool steps_down = status.ok() && line->guest() != options_.process;
+    if (steps_down) status = options_.prepare_step_down(&requests_);
+    if (steps_down && status.ok()) {
+      successor_.store(line->guest());
+      requests_.Shut(ClosedError("the log"), absl::ZeroDuration());
+      requests_.Resume();
+      return Stop();
+    }
+    MutexLock lock(&mutex_);
+    Respond(line, {status}, nullptr);
+  };
+  MutexLock lock(&mutex_);
+  request_threads_.Join(/*all=*/false);
+  const absl::Status started = request_threads_.Start(take_over);
+  if (!started.ok()) Respond(line, {started}, nullptr);
 }
 
 void GuestServer::PollJobs(const Line& line, ShareConsumerState* worker, DeadLetters dead_letters,
@@ -367,10 +390,15 @@ void GuestServer::PollJobs(const Line& line, ShareConsumerState* worker, DeadLet
 }
 
 void GuestServer::RunOnOwnThread(const std::function<void()>& work) {
+  const auto inside = [this, work] {
+    if (!requests_.Enter().ok()) return;  // the guest repeats the request to the next owner
+    work();
+    requests_.Leave();
+  };
   {
     MutexLock lock(&mutex_);
     request_threads_.Join(/*all=*/false);
-    if (request_threads_.Start(work).ok()) return;
+    if (request_threads_.Start(inside).ok()) return;
   }
   work();
 }
@@ -393,7 +421,7 @@ void GuestServer::Commit(const Lines& lines, MailboxSpinner* spinner) {
   CommitBatch batch(engine_);
   for (const Line& line : lines) {
     const auto respond = [&add_response, &line](const Response& each) { add_response(line, each); };
-    if (absl::Status begun = BeginRequest(line.get(), call); !begun.ok()) {
+    if (absl::Status begun = BeginRequest(line.get(), call.status()); !begun.ok()) {
       respond({std::move(begun)});
     } else if (auto* const append = std::get_if<AppendRecords>(line->request())) {
       batch.Add(append, *line->page(), respond);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/gate.h"
 #include "base/mutex.h"
 #include "base/thread.h"
 #include "engine/engine.h"
@@ -26,18 +27,30 @@
 
 namespace eventlog::inline v1::internal::multiprocess {
 
+// The pointers must outlive the GuestServer.
+struct GuestServerOptions {
+  Engine* engine = nullptr;
+  const SocketEndpoint* place = nullptr;
+  int64_t process = 0;  // the ID that this process has as a guest
+  int64_t owner = 0;    // see Greeting
+  Times times = {};
+  Scheduler::TaskId after_exit = 0;  // scheduled when a guest has left
+  // Called for a TakeOver, on a thread of its own. If it returns OK, it has paused `requests`, and
+  // the server stops.
+  std::function<absl::Status(Gate* requests)> prepare_step_down = {};
+};
+
 // Thread-safe.
 class GuestServer {
  public:
   // Starts accepting connections; guests then wait until Run is called. Call it while holding the
-  // log's lock, before recovery. The pointers must outlive this object. Fails like Acceptor::Open.
-  static absl::StatusOr<std::unique_ptr<GuestServer>> Open(Engine* engine,
-                                                           const SocketEndpoint* place,
-                                                           int64_t owner, const Times& times);
+  // log's lock, before recovery. Fails like Acceptor::Open.
+  static absl::StatusOr<std::unique_ptr<GuestServer>> Open(const GuestServerOptions& options);
 
+  const std::shared_ptr<SharedMemory>& proof() const { return memory_->proof_memory(); }
   Announcements announcements() const { return {memory_->proof(), memory_->changes()}; }
-  // Serves guests until Stop. Calls `resume` once the previous owner's guests have reconnected, and
-  // `check` at every Times::check_interval. Neither may block.
+  // Serves guests until Stop or a TakeOver. Calls `resume` once the previous owner's guests have
+  // reconnected, and `check` at every Times::check_interval. Neither may block.
   void Run(std::function<void()> resume, std::function<void()> check) EVENTLOG_LOCKS(mutex_);
   void Stop();
   int64_t guests() const { return guests_.load(); }
@@ -61,8 +74,8 @@ class GuestServer {
   };
   enum : uint64_t { kChangesId = Poller::kTimerId + 1, kJobsId, kFirstConnectionId };
 
-  GuestServer(Engine* engine, const Times& times, std::unique_ptr<OwnerMemory> memory,
-              Poller poller, EventFd changes_wake, EventFd jobs_wake);
+  GuestServer(const GuestServerOptions& options, std::unique_ptr<OwnerMemory> memory, Poller poller,
+              EventFd changes_wake, EventFd jobs_wake);
   void Serve(bool is_standby) EVENTLOG_LOCKS(mutex_);
   Poller::Ids AwaitEvents(Loop* loop) EVENTLOG_LOCKS(mutex_);
 
@@ -90,16 +103,17 @@ class GuestServer {
   void ExecuteAppend(const Line& line, MailboxSpinner* spinner) EVENTLOG_LOCKS(mutex_);
   void ExecuteAdmin(const Line& line, MailboxSpinner* spinner) EVENTLOG_LOCKS(mutex_);
   void ExecuteTake(const Line& line, MailboxSpinner* spinner) EVENTLOG_LOCKS(mutex_);
+  void ExecuteTakeOver(const Line& line) EVENTLOG_LOCKS(mutex_);
   // Polls for the line's guest, which must be paused, and then resumes it.
   void PollJobs(const Line& line, ShareConsumerState* worker, DeadLetters dead_letters,
                 MailboxSpinner* spinner) EVENTLOG_LOCKS(mutex_);
-  // Runs `work` on this thread if no other can be started.
+  // Runs `work` inside requests_, and on this thread if no other can be started.
   void RunOnOwnThread(const std::function<void()>& work) EVENTLOG_LOCKS(mutex_);
   void Respond(const Line& line, const Response& response, MailboxSpinner* spinner)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   Engine* const engine_;
-  const Times times_;
+  const GuestServerOptions options_;
   const int max_mailboxes_ = MailboxSpinner::MaxMailboxes();
   const std::unique_ptr<OwnerMemory> memory_;
   Poller poller_;
@@ -108,6 +122,9 @@ class GuestServer {
   std::unique_ptr<Acceptor> acceptor_;
   std::atomic<bool> stops_{false};
   std::atomic<int64_t> guests_{0};
+  // Counts the threads that execute requests. Only they enter the log's gate or run its observer.
+  Gate requests_;
+  std::atomic<int64_t> successor_{0};
 
   // Acquired before all of the engine's locks. No user callback runs under it, and no disk I/O
   // except in FreeDescriptors.

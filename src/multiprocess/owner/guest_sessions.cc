@@ -3,16 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/offsets/runner_health.h"
 #include "format/file_names.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 
 GuestSessions::GuestSessions(const SessionsEnvironment& environment)
-    : server_(environment),
-      jobs_(environment.engine, environment.jobs_wake),
-      mark_lost_task_(environment.engine->scheduler()->Add(
-          [engine = environment.engine] { MarkLostRunners(engine); })) {}
+    : server_(environment), jobs_(environment.engine, environment.jobs_wake) {}
 
 void GuestSessions::AwaitReconnects(absl::Duration deadline, std::function<void()> resume) {
   awaited_.emplace(JournalDirectory(server_.engine->options().directory));
@@ -80,8 +76,11 @@ void GuestSessions::Welcome(Connection* connection) {
       *std::exchange(connection->hello, std::nullopt), keeps_partitions);
   by_guest_[guest] = connection;
   server_.count->store(size());
+  const LogOptions& options = server_.engine->options();
   connection->channel->Send(
-      multiprocess::Welcome{server_.engine->log_time().NowMs(), keeps_partitions},
+      multiprocess::Welcome{.log_ms = server_.engine->log_time().NowMs(),
+                            .keeps_partitions = keeps_partitions,
+                            .limits = {options.max_record_bytes, options.max_write_bytes}},
       server_.proof_descriptor);
 }
 
@@ -89,7 +88,7 @@ void GuestSessions::Drop(Connection* connection) {
   if (connection->state != nullptr) by_guest_.erase(connection->guest);
   server_.count->store(size());
   connections_.erase(connection->channel.id());
-  server_.engine->scheduler()->Schedule(mark_lost_task_, absl::ZeroDuration());
+  server_.engine->scheduler()->Schedule(server_.after_exit, absl::ZeroDuration());
 }
 
 void GuestSessions::Resume(int64_t guest) {
@@ -138,7 +137,10 @@ void GuestSessions::Step(absl::Duration now) {
   }
 }
 
-void GuestSessions::Clear() {
+void GuestSessions::Clear(int64_t successor) {
+  for (const auto& [guest, connection] : by_guest_) {
+    if (successor != 0) connection->channel->Send(Notification{.successor = successor});
+  }
   by_guest_.clear();
   connections_.clear();
   server_.count->store(0);

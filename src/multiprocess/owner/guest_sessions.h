@@ -24,8 +24,9 @@ namespace eventlog::inline v1::internal::multiprocess {
 // The parts of the server that GuestSessions uses. They must outlive it.
 struct SessionsEnvironment {
   Engine* engine = nullptr;
-  Event* changes_wake = nullptr;  // when it is set, call NoteChange
-  Event* jobs_wake = nullptr;     // when it is set, call NoteJobs
+  Event* changes_wake = nullptr;     // when it is set, call NoteChange
+  Event* jobs_wake = nullptr;        // when it is set, call NoteJobs
+  Scheduler::TaskId after_exit = 0;  // scheduled when a session ends
   const SyncProof* proof = nullptr;
   int proof_descriptor = -1;
   std::atomic<int64_t>* count = nullptr;  // receives the number of sessions
@@ -61,7 +62,8 @@ class GuestSessions {
                             : -absl::InfiniteDuration();
   }
   void Step(absl::Duration now);
-  void Clear();
+  // Ends all sessions. `successor` is as in Notification.
+  void Clear(int64_t successor);
 
  private:
   struct Connection {
@@ -81,7 +83,6 @@ class GuestSessions {
 
   const SessionsEnvironment server_;
   JobDispatcher jobs_;
-  const Scheduler::TaskId mark_lost_task_;
   std::map<uint64_t, Connection> connections_;  // by ID
   std::map<int64_t, Connection*> by_guest_;     // those that have a state
   std::set<int64_t> changed_;                   // guests that may have a notification

@@ -24,6 +24,7 @@ class OwnerMemory {
   }
 
   SyncProof* proof() const { return reinterpret_cast<SyncProof*>(proof_->bytes().data()); }
+  const std::shared_ptr<SharedMemory>& proof_memory() const { return proof_; }
   int proof_descriptor() const { return proof_descriptor_->get(); }
   // These return null and -1 if there is no change table.
   const std::shared_ptr<ChangeTable>& changes() const { return changes_; }

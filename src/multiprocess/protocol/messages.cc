@@ -63,13 +63,16 @@ auto FieldsOf(Wire, Holding& m) {
   return std::tie(m.holder, m.group, m.topic, m.partition, m.retries, m.jobs);
 }
 auto FieldsOf(Wire, Hello& m) { return std::tie(m.guest, m.generation, m.consumers, m.holdings); }
-auto FieldsOf(Wire, Welcome& m) { return std::tie(m.log_ms, m.keeps_partitions, m.refusal); }
+auto FieldsOf(Wire, WriteLimits& m) { return std::tie(m.max_record_bytes, m.max_write_bytes); }
+auto FieldsOf(Wire, Welcome& m) {
+  return std::tie(m.log_ms, m.keeps_partitions, m.refusal, m.limits);
+}
 auto FieldsOf(Wire, Report& m) {
   return std::tie(m.number, m.consumers, m.let_go, m.abandoned, m.removed, m.closes);
 }
 auto FieldsOf(Wire, ConsumerUpdate& m) { return std::tie(m.id, m.refusal, m.change, m.has_jobs); }
 auto FieldsOf(Wire, Notification& m) {
-  return std::tie(m.report, m.health, m.offsets_end, m.consumers);
+  return std::tie(m.report, m.health, m.offsets_end, m.consumers, m.successor);
 }
 
 auto FieldsOf(Wire, LineHello& m) { return std::tie(m.guest, m.has_mailboxes); }
@@ -97,6 +100,7 @@ auto FieldsOf(Wire, ChangeNotes& m) { return std::tie(m.group, m.changes); }
 auto FieldsOf(Wire, DescribeGroup& m) { return std::tie(m.group); }
 auto FieldsOf(Wire, RunMaintenance& m) { return std::tie(m.budget); }
 auto FieldsOf(Wire, ReopenLog&) { return std::tie(); }
+auto FieldsOf(Wire, TakeOver&) { return std::tie(); }
 auto FieldsOf(Wire, TakeJobs& m) { return std::tie(m.consumer, m.number); }
 auto FieldsOf(Wire, ReleaseJob& m) { return std::tie(m.job, m.retries, m.delay); }
 auto FieldsOf(Wire, RejectJob& m) {

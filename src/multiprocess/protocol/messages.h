@@ -37,7 +37,7 @@ inline constexpr int64_t kProtocol = 2;
 // has one. The encoding is the same in every protocol version, so that a mismatch can be reported.
 struct Greeting {
   int64_t protocol = kProtocol;
-  int64_t owner = 0;          // random ID that a process picks when it opens the log
+  int64_t owner = 0;          // random ID that a process picks each time it becomes the owner
   absl::Status refusal = {};  // if not OK, why the connection is rejected
 };
 
@@ -96,6 +96,7 @@ struct Welcome {
   int64_t log_ms = 0;             // the log's current time
   bool keeps_partitions = false;  // members keep the partitions listed in Hello
   absl::Status refusal = {};      // if not OK, why the guest is rejected; no descriptor is sent
+  WriteLimits limits = {};
 };
 
 struct Report {
@@ -124,6 +125,8 @@ struct Notification {
   // assignment changes.
   int64_t offsets_end = 0;
   std::vector<ConsumerUpdate> consumers = {};
+  // The guest for which the owner steps down, or 0. This last notification needs no Report.
+  int64_t successor = 0;
 };
 
 // --- Request lines
@@ -230,6 +233,9 @@ struct RunMaintenance {
   absl::Duration budget = {};
 };
 struct ReopenLog {};
+// An owner that steps down closes the line instead of responding. The guest then repeats the
+// request, until it receives its own response as the owner.
+struct TakeOver {};
 struct TakeJobs {
   int64_t consumer = 0;
   int64_t number = 0;  // positive, and unique within this guest
@@ -270,7 +276,7 @@ using Request =
     std::variant<AppendRecords, WriteElements, CountStored, OpenTopic, AlterTopic, DeleteTopic,
                  DeleteRecords, CompactTopic, AlterOffsets, DeleteGroup, DescribeGroup,
                  RunMaintenance, ReopenLog, TakeJobs, ReleaseJob, RejectJob, GiveBackJob, ListJobs,
-                 CancelJobs, EraseRecords, ExemptJob, ChangeNotes>;
+                 CancelJobs, EraseRecords, ExemptJob, ChangeNotes, TakeOver>;
 
 // The response to a Request. The offsets of appended records are in the connection's ReceiptPage.
 struct Response {

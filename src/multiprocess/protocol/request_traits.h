@@ -46,6 +46,7 @@ struct TraitsOfRequest {
   RequestTraits operator()(const DescribeGroup&) const { return {Execution::kOwnThread}; }
   RequestTraits operator()(const RunMaintenance&) const { return {Execution::kOwnThread}; }
   RequestTraits operator()(const ReopenLog&) const { return {Execution::kOwnThread}; }
+  RequestTraits operator()(const TakeOver&) const { return {Execution::kOwnThread}; }
 };
 
 inline RequestTraits TraitsOf(const Request& request) {

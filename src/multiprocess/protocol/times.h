@@ -14,7 +14,8 @@ struct Times {
   absl::Duration give_up = absl::Seconds(30);
   // How long to wait for a process that has just acquired the lock to start listening.
   absl::Duration for_listener = absl::Milliseconds(300);
-  // How long a new owner waits for guests with consumers to reconnect.
+  // How long a new owner waits for guests with consumers to reconnect, and how long the other
+  // processes leave the lock to the successor of an owner that has stepped down.
   absl::Duration for_guests = absl::Seconds(2);
   // Delay between failed failover attempts.
   absl::Duration between_tries = absl::Seconds(1);

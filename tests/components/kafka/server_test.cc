@@ -134,21 +134,25 @@ TEST_CASE("Produce to a replicated topic without replicas fails with NOT_ENOUGH_
   CHECK(send(1) == ErrorCode::kNone);
 }
 
-TEST_CASE("only the owner of a shared log can serve it, including records from guests", "[kafka]") {
+TEST_CASE("a guest becomes the owner to serve a shared log, unless the owner serves it",
+          "[kafka][promise:step-down]") {
   const test::TempDir directory;
-  Log owner = *Log::Open({.directory = directory.path(), .shared = true});
-  Log guest = *Log::Open({.directory = directory.path(), .shared = true});
-  CHECK(ReasonOf(KafkaServer::Start(guest).status()) == ErrorReason::kNotLeader);
-  REQUIRE(guest.CreateTopic("t")->Append({.value = "a"}).ok());
-  const auto fetch_from = [](Log& log) {
-    const KafkaServer server = *KafkaServer::Start(log);
+  Log first = *Log::Open({.directory = directory.path(), .shared = true});
+  Log second = *Log::Open({.directory = directory.path(), .shared = true});
+  const Topic topic = *first.CreateTopic("t");
+  std::string appended;
+  for (const auto& [log, other] : {std::pair(&second, &first), std::pair(&first, &second)}) {
+    const KafkaServer server = *KafkaServer::Start(*log);
+    CHECK(log->is_owner());
+    const absl::Status refused = KafkaServer::Start(*other).status();
+    CHECK(ReasonOf(refused) == ErrorReason::kNotLeader);
+    CHECK_THAT(refused.ToString(), Catch::Contains("serves the log to Kafka clients itself"));
+    REQUIRE(topic.Append({.value = "a"}).ok());
+    appended += "a ";
     Client client(server.address());
-    return ValuesOf(client.Call<FetchResponse>(FetchFrom("t", 0, /*max_wait_ms=*/60'000), 11));
-  };
-  CHECK(fetch_from(owner) == "a ");
-  REQUIRE(owner.Close().ok());
-  while (!guest.is_owner()) std::this_thread::yield();
-  CHECK(fetch_from(guest) == "a ");
+    CHECK(ValuesOf(client.Call<FetchResponse>(FetchFrom("t", 0, /*max_wait_ms=*/60'000), 11)) ==
+          appended);
+  }
 }
 
 TEST_CASE("Metadata returns the advertised address", "[kafka]") {

@@ -1,7 +1,8 @@
 eventlog_test(shared
   calls_test.cc directory_test.cc failover_test.cc fake_owner_test.cc fencing_test.cc
   groups_test.cc jobs_test.cc mailbox_test.cc reads_test.cc refusals_test.cc server_test.cc
-  waits_test.cc ../../system/limits/limited_log.cc ../../system/limits/small_disk.cc)
+  step_down_test.cc waits_test.cc ../../system/limits/limited_log.cc
+  ../../system/limits/small_disk.cc)
 target_link_libraries(shared_tests PRIVATE eventlog_lab)
 
 add_executable(shared_history history.cc)

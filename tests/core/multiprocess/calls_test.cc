@@ -21,7 +21,7 @@ TEST_CASE("every process of a shared log immediately reads what any process has 
   TwoProcesses two;
   const Topic topic = Must(two.log.OpenTopic("t", {.durability = durability}));
   Consumer consumer = Must(two.log.NewConsumer({.topics = {"t"}}));
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
   const Topic theirs = Must(two.other.OpenTopic("t"));
   Consumer their_consumer = Must(two.other.NewConsumer({.topics = {"t"}}));
   ConsumerRecords records;
@@ -68,7 +68,7 @@ TEST_CASE("an append by another process wakes a blocked Poll and signals ReadyFd
   TwoProcesses two;
   Must(two.log.OpenTopic("t"));
   Consumer consumer = Must(two.log.NewConsumer({.topics = {"t"}}));
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
   const Topic theirs = Must(two.other.OpenTopic("t"));
   ConsumerRecords records;
   {
@@ -92,7 +92,7 @@ TEST_CASE("when two processes expect the same version, the second gets a conflic
   const Topic topic = Must(two.log.OpenTopic("t", {.key_index = true}));
   const Topic notes = Must(two.log.OpenTopic("notes"));
   Must(topic.Append({.key = "k", .value = "first", .expected_version = kNoValue}));
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
   Must(Must(two.other.OpenTopic("t"))
            .Append({.key = "k", .value = "theirs", .expected_version = 0}));
   const absl::Status late =
@@ -121,7 +121,7 @@ TEST_CASE("when two processes expect the same version, the second gets a conflic
 TEST_CASE("topic changes and deletions are visible to all processes of a shared log", "[shared]") {
   TwoProcesses two;
   const Topic topic = Must(two.log.CreateTopic("t"));
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
   CheckError(two.log.CreateTopic("t").status(), ErrorReason::kTopicExists);
   const absl::Status mismatch = two.log.OpenTopic("t", {.partitions = 2}).status();
   CheckError(mismatch, ErrorReason::kConfigMismatch);
@@ -162,7 +162,7 @@ TEST_CASE("any process of a shared log can delete records, compact, run maintena
   TwoProcesses two;
   const Topic plain = Must(two.log.OpenTopic("plain"));
   const Topic keyed = Must(two.log.OpenTopic("keyed", {.cleanup_policy = CleanupPolicy::kCompact}));
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
   for (const char* const value : {"a", "b", "c"}) {
     Must(plain.Append({.value = value}));
     Must(keyed.Append({.key = "k", .value = value}));
@@ -211,7 +211,7 @@ TEST_CASE("Close closes the directory and all its files while handles still exis
   CHECK(ReadTopic(&two.log, "t").size() == 1);
   Log reader = OpenLog({.directory = two.place.directory(), .open_mode = OpenMode::kReadOnly});
   CHECK(Eventually([&] { return ReadTopic(&reader, "t").size() == 1; }));
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
 
   for (Log* log : {&reader, &exclusive, &two.log, &two.other}) Must(log->Close());
   for (const auto& descriptor : std::filesystem::directory_iterator("/proc/self/fd")) {
@@ -230,7 +230,7 @@ TEST_CASE("a producer preserves record order across an owner failover", "[shared
   std::atomic<int> in_order = 0;
   Values values;
   for (int i = 0; i < kRecords; ++i) {
-    if (i == kRecords / 2) two.FailOverIfSuccessor();
+    if (i == kRecords / 2) two.ChangeOwner();
     const std::string& value = values.emplace_back(std::to_string(i) + std::string(500, '.'));
     Must(producer.Send(topic, {.value = value},
                        [&, i](const absl::StatusOr<RecordMetadata>& stored) {
@@ -271,7 +271,7 @@ TEST_CASE("a full batch ends the linger time in every process", "[shared]") {
   TwoProcesses two;
   const Topic topic = Must(two.log.OpenTopic("t", {.linger = absl::Minutes(5)}));
   Producer producer = Must(two.log.NewProducer());
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
   const std::string value(1000, 'v');
   for (int i = 0; i < 200; ++i) Must(producer.Send(topic, {.value = value}));
   REQUIRE(Eventually([&] { return Must(topic.GetWatermarks(0)).high_watermark >= 130; }));

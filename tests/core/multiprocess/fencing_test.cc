@@ -36,7 +36,7 @@ TEST_CASE("a closed consumer can write only until another joins its group", "[sh
   Put(two.log, "a");
   Consumer first = Must(two.log.NewConsumer(kSubscribed));
   const WriteBatch batch = PollIntoBatch(two.log, first);
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
   Must(first.Close());
   Must(two.log.Write(batch));
   const Assignor assignor = GENERATE(Assignor::kExclusive, Assignor::kUniform);
@@ -56,7 +56,7 @@ TEST_CASE("ExpectMembership rejects the write of a member that has left its grou
   TwoProcesses two;
   Put(two.log, "a");
   Consumer member = Must(two.log.NewConsumer(kUniform));
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
   WriteBatch batch;
   batch.Append(Must(two.log.OpenTopic("out")), {.value = "v"});
   Must(two.log.Write(batch.ExpectMembership(member.GroupMetadata())));
@@ -160,7 +160,7 @@ TEST_CASE("an offset in a deleted topic is not committed to its successor", "[sh
   Put(two.log, "old");
   Consumer consumer = Must(two.log.NewConsumer(GENERATE(kSubscribed, kAssigned)));
   const WriteBatch batch = PollIntoBatch(two.log, consumer);
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
   Must(two.other.DeleteTopic("in"));
   CheckError(two.log.Write(batch), ErrorReason::kUnknownTopic);
   Put(two.other, "new");

@@ -40,7 +40,7 @@ TEST_CASE("an exclusive group admits one consumer across all processes and keeps
   Consumer first = Must(two.log.NewConsumer(options));
   ConsumerRecords records;
   Must(first.Poll(kLong, &records));
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
   CheckError(two.other.NewConsumer(options).status(), ErrorReason::kGroupActive);
   CheckError(two.other.DeleteGroup("g"), ErrorReason::kGroupActive);
   Must(first.Commit());
@@ -68,7 +68,7 @@ TEST_CASE("group members in two processes share partitions and resume at each ot
   const Topic topic = Must(two.log.OpenTopic("t", {.partitions = 4}));
   Consumer ours = Must(two.log.NewConsumer(kMember));
   Balance({&ours}, 4);
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
   Consumer theirs = Must(two.other.NewConsumer(kMember));
   Balance({&ours, &theirs}, 2);
   CHECK(ours.Assignment() != theirs.Assignment());
@@ -94,7 +94,7 @@ TEST_CASE("a pattern subscription picks up topics that another process creates",
   TwoProcesses two;
   Must(two.log.OpenTopic("orders-0"));
   Consumer consumer = Must(two.log.NewConsumer({.group = "g", .topics = {"orders-*"}}));
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
   Must(Must(two.other.OpenTopic("orders-1")).Append({.value = "new"}));
   ConsumerRecords records;
   Must(consumer.Poll(kLong, &records));
@@ -185,7 +185,7 @@ TEST_CASE("workers in two processes accept, release, reject and drop jobs", "[sh
   Must(ours.Poll(kLong, &job));
   REQUIRE(ValuesOf(job) == Values{"first"});
   CHECK((job[0].topic() == "t" && job[0].key() == "k" && job[0].headers().Last("h") == "v"));
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
   ShareConsumer theirs = Must(two.other.NewShareConsumer(kWorker));
   ConsumerRecords their_job;
   Must(theirs.Poll(absl::Milliseconds(20), &their_job));

@@ -98,7 +98,7 @@ TEST_CASE("the job of a process that closes the log is available immediately", "
   ShareConsumer closes = Must(two.log.NewShareConsumer(WorkerWith(absl::Hours(1))));
   ConsumerRecords held;
   REQUIRE(Take(&closes, &held) == Values{"job"});
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
   ShareConsumer worker = Must(two.other.NewShareConsumer(WorkerWith(absl::Hours(1))));
   Must(two.log.Close());
   ConsumerRecords job;
@@ -148,7 +148,7 @@ TEST_CASE("every process of a shared log can describe, cancel and give back jobs
   ShareConsumer worker = Must(two.log.NewShareConsumer(WorkerWith(kLong)));
   ConsumerRecords job;
   REQUIRE(Take(&worker, &job) == Values{"running"});
-  two.FailOverIfSuccessor();
+  two.ChangeOwner();
   CHECK(queue.IdOf(job[0]) == ids[0]);
   CHECK(Must(queue.Count()) == JobCounts{.waiting = 2, .running = 1});
   CHECK_FALSE(Must(queue.Cancel(ids[0])));

@@ -17,6 +17,8 @@
 #include <vector>
 
 #include "absl/time/clock.h"
+#include "client/handle_access.h"
+#include "engine/call.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/status_macros.h"
 #include "multiprocess/open_shared.h"
@@ -112,25 +114,36 @@ class SharedLogDir {
   TempDir parent_;
 };
 
-enum class Role { kOwner, kGuest, kSuccessor };
+// Makes a guest the owner, as KafkaServer::Start does.
+inline absl::Status TakeOver(const Log& log) {
+  internal::Engine* const engine = internal::HandleAccess::State(log).get();
+  const internal::Call call(engine);
+  EVENTLOG_RETURN_IF_ERROR(call.status());
+  return engine->role().sharing()->owner_client()->TakeOver();
+}
+
+enum class Role { kOwner, kGuest, kSuccessor, kPredecessor };
 
 // The log under test and the log of a second process. The test runs once for each Role.
 struct TwoProcesses {
-  TwoProcesses() : role(GENERATE(Role::kOwner, Role::kGuest, Role::kSuccessor)) {
-    (role == Role::kOwner ? log : other) = place.Open();
-    (role == Role::kOwner ? other : log) = place.Open();
+  TwoProcesses()
+      : role(GENERATE(Role::kOwner, Role::kGuest, Role::kSuccessor, Role::kPredecessor)) {
+    const bool is_first = role == Role::kOwner || role == Role::kPredecessor;
+    (is_first ? log : other) = place.Open();
+    (is_first ? other : log) = place.Open();
   }
   // Call it after creating the handles. In the role kSuccessor, the log is a guest until this call
-  // and the owner afterwards.
-  void FailOverIfSuccessor() {
+  // and the owner afterwards. In the role kPredecessor, it is the reverse.
+  void ChangeOwner() {
     UNSCOPED_INFO("role " << static_cast<int>(role));
     if (role == Role::kSuccessor) {
       Must(other.Close());
       REQUIRE(Eventually([this] { return log.is_owner(); }));
       other = place.Open();
     }
-    REQUIRE(log.is_owner() == (role != Role::kGuest));
-    REQUIRE(other.is_owner() == (role == Role::kGuest));
+    if (role == Role::kPredecessor) Must(TakeOver(other));
+    REQUIRE(log.is_owner() == (role == Role::kOwner || role == Role::kSuccessor));
+    REQUIRE(other.is_owner() != log.is_owner());
   }
 
   const Role role;

@@ -73,7 +73,7 @@ TEST_CASE("every process sees on which event a projection is stuck, and that it 
   const absl::Time before = absl::Now() - absl::Milliseconds(1);
   for (const char* data : {"good", "bad", "good"}) Must(store.Append({{"s", "T", data}}));
   REQUIRE(Eventually([&] { return !view.Describe().error.ok(); }));
-  processes.FailOverIfSuccessor();
+  processes.ChangeOwner();
   for (const Log* log : std::vector<const Log*>{&processes.log, &processes.other, &reader}) {
     REQUIRE(Eventually([&] {
       const std::vector<RunnerHealth> all = Must(DescribeHealth(*log));

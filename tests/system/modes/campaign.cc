@@ -35,6 +35,7 @@ class Supervisor {
   absl::Status KillDuringFsync();
   absl::Status Restore();
   absl::Status FillDisk();
+  absl::Status StepDown(std::size_t owner);
   absl::Status AwaitProgress();
   // Waits until `holds` is true for every workload in every member.
   template <typename Condition>
@@ -102,6 +103,8 @@ absl::Status Supervisor::Inject(Fault fault) {
       return Restore();
     case Fault::kFullDisk:
       return FillDisk();
+    case Fault::kStepDown:
+      return StepDown(writer);
   }
   return absl::OkStatus();
 }
@@ -170,6 +173,18 @@ absl::Status Supervisor::FillDisk() {
   EVENTLOG_RETURN_IF_ERROR(AwaitWriter().status());
   EVENTLOG_RETURN_IF_ERROR(RunFor(50, 150));
   disk.is_full = false;
+  return absl::OkStatus();
+}
+
+// The log moves to a guest and back, and then to any process.
+absl::Status Supervisor::StepDown(std::size_t owner) {
+  for (const std::size_t next : {BusiestGuest(owner), owner, std::size_t{rng_.Below(3)}}) {
+    history_ += fmt::format(" for {}", next);
+    std::atomic<bool>& must_serve = facts_->members[next].must_serve;
+    must_serve = true;
+    EVENTLOG_RETURN_IF_ERROR(members_.Await([&] { return must_serve ? "no server starts" : ""; }));
+    EVENTLOG_RETURN_IF_ERROR(RunFor(0, 100));
+  }
   return absl::OkStatus();
 }
 

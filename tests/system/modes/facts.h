@@ -63,6 +63,7 @@ struct WorkloadReport {
 struct MemberFacts {
   std::atomic<bool> is_writer;    // it has the log open, and is neither a guest nor a follower
   std::atomic<bool> must_close;   // asks it to close the log and exit
+  std::atomic<bool> must_serve;   // asks it to start and close a Kafka server; cleared when done
   std::atomic<bool> holds_fsync;  // blocks its calls of fdatasync
   std::atomic<bool> is_in_fsync;  // a call is blocked
   std::array<WorkloadReport, kMaxFeatures> reports;

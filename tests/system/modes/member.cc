@@ -126,6 +126,12 @@ void RunMember(const Plan& plan, Facts* facts, std::size_t member, uint64_t seed
     }).detach();
   }
   while (!this_member->must_close) {
+    if (this_member->must_serve) {
+      status = log.ServeBriefly();
+      if (!status.ok())
+        Fail(facts, fmt::format("Serve in member {}: {}", member, status.ToString()));
+      this_member->must_serve = false;
+    }
     this_member->is_writer = log.log().is_owner();
     absl::SleepFor(absl::Milliseconds(2));
   }

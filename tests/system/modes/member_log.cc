@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "base/assert.h"
 #include "eventlog/status_macros.h"
 #include "eventlog/tcp_transport.h"
@@ -121,6 +122,16 @@ absl::StatusOr<std::string> MemberLog::KafkaAddress() {
     EVENTLOG_ASSIGN_OR_RETURN(server_, KafkaServer::Start(log_));
   }
   return server_->address();
+}
+
+absl::Status MemberLog::ServeBriefly() {
+  const std::lock_guard lock(mutex_);
+  if (server_.has_value()) return absl::OkStatus();
+  const absl::StatusOr<KafkaServer> server = KafkaServer::Start(log_);
+  if (absl::StrContains(server.status().message(), "serves the log to Kafka clients itself")) {
+    return absl::OkStatus();
+  }
+  return server.ok() && !log_.is_owner() ? absl::InternalError("a guest serves") : server.status();
 }
 
 }  // namespace eventlog::test::modes

@@ -26,6 +26,8 @@ class MemberLog {
   Mode mode() const;
   // Returns the address of this process's Kafka server, and starts that if necessary.
   absl::StatusOr<std::string> KafkaAddress();
+  // Starts and closes a Kafka server, for which the owner steps down unless it has one too.
+  absl::Status ServeBriefly();
 
   const Plan& plan() const { return plan_; }
   Facts& facts() const { return facts_; }

@@ -51,7 +51,7 @@ absl::Status Members::StartCluster() {
 
 void Members::Start(std::size_t member) {
   MemberFacts& facts = facts_.members[member];
-  facts.is_writer = facts.must_close = facts.holds_fsync = false;
+  facts.is_writer = facts.must_close = facts.must_serve = facts.holds_fsync = false;
   for (WorkloadReport& report : facts.reports) report.round = report.checked = 0;
   pids_[member] = ForkChild([&, seed = rng_.Next()] { RunMember(plan_, &facts_, member, seed); });
 }

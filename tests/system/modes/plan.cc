@@ -72,6 +72,8 @@ bool Applies(Fault fault, Mode mode) {
       return mode != Mode::kMemory && mode != Mode::kDisk && mode != Mode::kRestored;
     case Fault::kRestore:
       return mode != Mode::kMemory && mode != Mode::kDisk && !is_replica;
+    case Fault::kStepDown:
+      return mode == Mode::kOwner || mode == Mode::kGuest || mode == Mode::kReadOnly;
     default:
       return mode != Mode::kMemory;
   }

@@ -31,16 +31,18 @@ enum class Fault {
   kStoppedReaders,
   kRestore,
   kFullDisk,
+  kStepDown,
 };
-inline constexpr std::array<std::string_view, 9> kFaultNames = {"kill",
-                                                                "close",
-                                                                "suspension",
-                                                                "suspension across a failover",
-                                                                "kill during an fsync",
-                                                                "clock jump",
-                                                                "stopped readers",
-                                                                "restore",
-                                                                "full disk"};
+inline constexpr std::array<std::string_view, 10> kFaultNames = {"kill",
+                                                                 "close",
+                                                                 "suspension",
+                                                                 "suspension across a failover",
+                                                                 "kill during an fsync",
+                                                                 "clock jump",
+                                                                 "stopped readers",
+                                                                 "restore",
+                                                                 "full disk",
+                                                                 "step-down"};
 
 // The length of a day in the topics of the readers that kStoppedReaders stops for 60 days.
 inline constexpr int64_t kSimulatedDayMs = 10;

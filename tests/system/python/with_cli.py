@@ -102,14 +102,26 @@ def test_readers_report_an_open_transaction_and_skip_an_aborted_one(
         assert log.lag("g") == 0
 
 
-def test_a_shared_server_waits_for_the_owner(cli: str, processes: Processes, directory: Path) -> None:
-    owner = processes.start_owner()
-    server = processes.run(cli, "serve", directory, "--shared", stderr=subprocess.STDOUT)
-    assert "waiting until the owner" in server.line()
-    owner.kill()
-    assert server.line().startswith("127.0.0.1:")
-    server.send_signal(signal.SIGTERM)
-    assert server.finish() == (0, "")
+def test_a_shared_server_takes_over_from_an_application_and_waits_for_a_server(
+    cli: str, processes: Processes, directory: Path
+) -> None:
+    processes.start_owner()
+    old = processes.run(cli, "serve", directory, "--shared")
+    assert old.line().startswith("127.0.0.1:")
+    new = processes.run(cli, "serve", directory, "--shared", stderr=subprocess.STDOUT)
+    assert re.search("waiting: .* serves the log to Kafka clients itself", new.line())
+    old.kill()
+    assert new.line().startswith("127.0.0.1:")
+    new.send_signal(signal.SIGTERM)
+    assert new.finish() == (0, "")
+
+
+@pytest.mark.parametrize(("file", "says"), [("missing", "cannot read"), ("/dev/zero", "exceeds the limit of 1 MiB")])
+def test_an_unreadable_pipeline_file_is_named(cli: str, directory: Path, file: str, says: str) -> None:
+    result = subprocess.run([cli, "connect", directory, file], capture_output=True, text=True, check=False)
+    assert result.returncode != 0
+    assert file in result.stderr
+    assert says in result.stderr
 
 
 def test_a_shared_console_resets_a_group(cli: str, processes: Processes, directory: Path) -> None:

@@ -437,7 +437,7 @@ def open(
     Any number of processes of one user can open it, each with full access. One of them writes on behalf of all; when it
     exits, another takes over. With shared=False this process has exclusive access. If another process still has
     exclusive access after `timeout`, raises `Error` ("LOCKED"). With may_own=False this process never writes on behalf
-    of all, so that `eventlog serve --shared` can. Without such a process, calls raise `Error` ("TIMED_OUT") after 30 s.
+    of all. While no other process does, calls raise `Error` ("TIMED_OUT") after 30 s.
 
     With mode="read" the log is read-only, and shows new records live, whichever process writes them. Corrupt records
     raise an `Error` ("CORRUPT_DATA") that names the file, unless `repair` is set: "truncate" drops everything from the
