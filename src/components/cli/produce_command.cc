@@ -107,12 +107,6 @@ class InputProducer {
       }
       const absl::Status decoded = decoder->Decode(read_bytes == 0, had_bytes, &input_);
       if (!decoded.ok()) return internal::Annotate(decoded, InputName());
-      if (const std::string_view guess = decoder->TakeGuess(); !guess.empty()) {
-        Note(fmt::format(
-            "{0} looks like {1} without a byte-order mark, and is stored unconverted; to store it "
-            "as UTF-8, convert it first, for example with iconv -f {1} -t UTF-8",
-            InputName(), guess));
-      }
       if (read_bytes == 0) return false;
       lines +=
           std::count(input_.begin() + static_cast<std::ptrdiff_t>(had_bytes), input_.end(), '\n');
@@ -149,6 +143,12 @@ class InputProducer {
       Note(InputName() +
            " has Windows line endings, and the records keep their carriage returns; to remove "
            "them, convert it first, for example with sed 's/\\r$//'");
+    }
+    if (!has_warned_about_bytes_ && (line.find('\0') != line.npos || !text::IsUtf8(line))) {
+      has_warned_about_bytes_ = true;
+      Note(InputName() +
+           " is not UTF-8 text, and is stored unconverted; if it is text in another encoding, "
+           "convert it first, for example with iconv -f UTF-16LE or iconv -f WINDOWS-1252");
     }
     ProducerRecord record;
     record.partition = command_.partition;
@@ -239,6 +239,7 @@ class InputProducer {
   const std::optional<absl::Time> timestamp_;
   Output* const output_;
   std::string name_;  // input file name
+  bool has_warned_about_bytes_ = false;
   bool has_warned_about_crlf_ = false;
   bool has_warned_about_unit_ = false;
   std::string input_;                    // input that was read but not yet appended

@@ -4,11 +4,12 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "absl/status/status.h"
 
 namespace eventlog::inline v1::text {
+
+bool IsUtf8(std::string_view text);
 
 // Decodes one input stream: strips its byte-order mark (BOM), and converts it to UTF-8 if the BOM
 // indicates UTF-16. Any other input passes through unchanged.
@@ -18,9 +19,6 @@ class TextDecoder {
   // incomplete last character is held back for the next call, unless `all` is true, which marks the
   // end of the input. Returns InvalidArgument for invalid UTF-16 and for UTF-32.
   absl::Status Decode(bool all, std::size_t from, std::string* input);
-  // If the input has no BOM but its first bytes look like UTF-16 or UTF-32, returns the iconv name
-  // of that encoding. Returns "" otherwise, and after the name has been returned once.
-  std::string_view TakeGuess() { return std::exchange(guess_, {}); }
 
  private:
   enum class Encoding { kUnknown, kPassThrough, kUtf16Le, kUtf16Be, kUtf32 };
@@ -28,11 +26,9 @@ class TextDecoder {
   // Returns the length of the BOM at the start of `bytes`, or 0, and sets encoding_. Leaves
   // encoding_ unknown if more input is needed to decide whether there is a BOM.
   std::size_t FindMark(bool all, std::string_view bytes);
-  unsigned UnitAt(std::string_view bytes, std::size_t at) const;
 
   Encoding encoding_ = Encoding::kUnknown;
   std::string kept_;
-  std::string_view guess_;
 };
 
 }  // namespace eventlog::inline v1::text

@@ -227,7 +227,7 @@ TEST_CASE("produce strips a byte-order mark from the first record", "[cli]") {
   CHECK(RunTool({"consume", log, "t", "--format", "%k=%s;"}).out == "k=v;j=w;");
 }
 
-TEST_CASE("produce converts UTF-16 and warns about unmarked UTF-16 and CRLF line endings",
+TEST_CASE("produce converts UTF-16 and warns about other encodings and CRLF line endings",
           "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
@@ -243,10 +243,12 @@ TEST_CASE("produce converts UTF-16 and warns about unmarked UTF-16 and CRLF line
   CHECK(torn.exit_code == 1);
   CHECK(torn.err.find("the input: invalid UTF-16") != std::string::npos);
 
-  const ToolResult unmarked = RunTool({"produce", log, "wide"}, utf_16("a\nb\n").substr(2));
-  CHECK(unmarked.exit_code == 0);
-  CHECK(LinesOf(unmarked.err).size() == 1);
-  CHECK(unmarked.err.find("UTF-16LE without a byte-order mark") != std::string::npos);
+  for (const std::string& bytes : {utf_16("a\nb\n").substr(2), std::string("caf\xe9\nth\xe9\n")}) {
+    const ToolResult other = RunTool({"produce", log, "other"}, bytes);
+    CHECK(other.exit_code == 0);
+    CHECK(LinesOf(other.err).size() == 1);
+    CHECK(other.err.find("is not UTF-8 text") != std::string::npos);
+  }
 
   const ToolResult returns = RunTool({"produce", log, "lines"}, "a\r\nb\r\n");
   CHECK(returns.exit_code == 0);

@@ -62,34 +62,14 @@ TEST_CASE("TextDecoder rejects UTF-32 and names it in the error", "[cli]") {
   }
 }
 
-TEST_CASE("TextDecoder guesses the encoding of input without a byte-order mark", "[cli]") {
-  using std::string_literals::operator""s;
-  const std::vector<std::pair<std::string, std::string>> texts = {
-      {"a\0\n\0"s, "UTF-16LE"},
-      {"\0a\0\n"s, "UTF-16BE"},
-      {"a\0\0\0\n\0\0\0"s, "UTF-32LE"},
-      {"\0\0\0a\0\0\0\n"s, "UTF-32BE"},
-      {"\x1f\x04\x40\x04\x38\x04\n\0"s, "UTF-16LE"},  // three Cyrillic letters
-      {"\x04\x1f\x04\x40\x04\x38\0\n"s, "UTF-16BE"},
-      {"plain text\n", ""},
-      {"./a\0./b\0./c\0./d\0"s, ""},  // as find -print0 prints it
-      {"a\0\0b\n\0\0\0"s, ""},
-      {"a", ""}};
-  for (const auto& [bytes, guess] : texts) {
-    TextDecoder decoder;
-    std::string text = bytes;
-    REQUIRE(decoder.Decode(false, 0, &text).ok());
-    INFO(guess);
-    CHECK(text == bytes);
-    CHECK(decoder.TakeGuess() == guess);
-    CHECK(decoder.TakeGuess().empty());
-  }
-}
-
 TEST_CASE("TextDecoder rejects truncated UTF-16 and unpaired surrogates", "[cli]") {
   using std::string_literals::operator""s;
-  const std::vector<std::string> wrong = {"a"s, "\x3d\xd8"s, "\x00\xde"s, "\x3d\xd8"s + "a\0"s,
-                                          "\x00\xde"s + "a\0b\0"s};
+  const std::vector<std::string> wrong = {"a"s,
+                                          "\x3d\xd8"s,
+                                          "\x00\xde"s,
+                                          "\x3d\xd8"s + "a\0"s,
+                                          "\x00\xde"s + "a\0b\0"s,
+                                          "\x3d\xd8\x3d\xd8"s};
   for (const std::string& bytes : wrong) {
     for (std::size_t piece_bytes = 1; piece_bytes <= 8; ++piece_bytes) {
       CHECK(absl::IsInvalidArgument(Decoded("\xff\xfe" + bytes, piece_bytes).status()));

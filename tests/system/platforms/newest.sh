@@ -10,7 +10,7 @@ if [ ! -d "$environment/conda-meta" ]; then
   command -v micromamba >/dev/null || { echo "newest: micromamba is not installed" >&2 && exit 1; }
   micromamba create -y -q -p "$environment" -c conda-forge gxx_linux-64 cmake ninja \
     catch2 cli11 fmt libabseil libcurl libpq librdkafka lz4-c mariadb-connector-c nlohmann_json \
-    openssl re2 snappy sqlite tomlplusplus xxhash zlib zstd asio
+    openssl pugixml re2 snappy sqlite tomlplusplus utfcpp xxhash zlib zstd asio
 fi
 # Keep Debian's own libraries out of the search path. Its clang cannot compile the newest Abseil.
 cmake=(env PATH="$environment/bin:/usr/bin:/bin" LD_LIBRARY_PATH= cmake)
