@@ -7,7 +7,8 @@ cmake_path(APPEND pc_includedir "\${prefix}" ${CMAKE_INSTALL_INCLUDEDIR})
 
 # <part of a CMake target's name>=<its pkg-config package>
 set(pc_packages CURL=libcurl LZ4=liblz4 lz4=liblz4 MariaDB=libmariadb OpenSSL::Crypto=libcrypto
-  "OpenSSL::SSL=libssl libcrypto" PostgreSQL=libpq RdKafka=rdkafka SQLite=sqlite3 ZLIB=zlib)
+  "OpenSSL::SSL=libssl libcrypto" PostgreSQL=libpq pugixml=pugixml RdKafka=rdkafka SQLite=sqlite3
+  ZLIB=zlib)
 
 function(eventlog_install_pc target)
   set(requires "")

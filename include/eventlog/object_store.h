@@ -72,10 +72,10 @@ class ObjectStore {
 struct S3StoreOptions {
   std::string bucket = {};            // never empty; must exist
   std::string prefix = {};            // the folder in the bucket; default: none
-  std::string region = "us-east-1";   // never empty
-  std::string endpoint = {};          // the URL of an S3-compatible server; default: Amazon
+  std::string region = {};            // default: as in the AWS tools, or us-east-1
+  std::string endpoint = {};          // of an S3-compatible server; default: as in the AWS tools
   TlsOptions tls = {};                // for `https`
-  std::string credentials_file = {};  // default: the environment, ~/.aws/credentials or a role
+  std::string credentials_file = {};  // default: the sources of the AWS tools
   std::string profile = {};           // default: AWS_PROFILE, then "default"
   bool virtual_host = false;          // puts the bucket into the host name of `endpoint`
   std::string proxy = {};             // the URL of an HTTP proxy

@@ -17,19 +17,18 @@ struct S3SinkOptions {
   std::string bucket = {};
   // The prefix of all object names, including the trailing '/' if it is a folder. Default: none.
   std::string prefix = {};
-  // The bucket's region. Never empty.
-  std::string region = "us-east-1";
-  // The URL of an S3-compatible store: "http://127.0.0.1:9000". Default: Amazon's endpoint for the
-  // region, through the proxy in HTTPS_PROXY unless NO_PROXY excludes it.
+  // The bucket's region. Default: AWS_REGION, AWS_DEFAULT_REGION, the profile's, then us-east-1.
+  std::string region = {};
+  // The URL of an S3-compatible store: "http://127.0.0.1:9000". Default: AWS_ENDPOINT_URL or the
+  // profile's; otherwise Amazon, through the proxy in HTTPS_PROXY unless NO_PROXY excludes it.
   std::string endpoint = {};
-  // For `https`: as ElasticsearchSinkOptions::tls.
+  // For `https`: as ElasticsearchSinkOptions::tls. Default CA: AWS_CA_BUNDLE or the profile's.
   TlsOptions tls = {};
-  // A file in the format of ~/.aws/credentials, which is reread for each object. Default: the
-  // environment (AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN) if `profile` is not
-  // set, then the file that AWS_SHARED_CREDENTIALS_FILE names, then ~/.aws/credentials. If
-  // neither option is set, the last default is the role of the EKS pod, ECS task or EC2 instance.
+  // A file in the format of ~/.aws/credentials, which is reread for each request and is then the
+  // only source of credentials. Default: the sources of the AWS tools, in their order.
   std::string credentials_file = {};
-  // The profile to use from the credentials file. Default: AWS_PROFILE, then "default".
+  // The profile in ~/.aws/config or in the credentials file. If this is set, neither the keys in
+  // the environment nor the machine's role are used. Default: AWS_PROFILE, then "default".
   std::string profile = {};
   // The compressed size at which an object is completed. The sink uses this much memory for each
   // partition that it reads. Default 8 MiB; 64 KiB to 1 GiB.

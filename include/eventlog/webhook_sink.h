@@ -13,8 +13,8 @@ namespace eventlog::inline v1 {
 
 // Checked by Connector::Start.
 struct WebhookSinkOptions {
-  // The receiver's URL, without credentials: "https://shipping.example/hooks". Error messages show
-  // it without the query.
+  // The receiver's URL: "https://shipping.example/hooks". A user and a password in it are sent as
+  // Basic authentication. Messages and dead letters show only its scheme, host and port.
   std::string url = {};
   // A file with one signing secret per line, each "whsec_" followed by Base64. Each request is
   // signed with all of them, so that you can rotate a secret. The file is read again for each
@@ -25,8 +25,12 @@ struct WebhookSinkOptions {
   TlsOptions tls = {};
   // The URL of an HTTP proxy. Default: none.
   std::string proxy = {};
-  // How long the receiver may be silent before a request fails. Default 30 s; 1 s to 1 h.
+  // The time from the start of a request to the status line of its response. Default 30 s; 1 s to
+  // 1 h.
   absl::Duration timeout = absl::Seconds(30);
+  // A file with one additional header per line, such as "Authorization: Bearer 2f9a". It is read
+  // again for each batch. Default: none.
+  std::string headers_file = {};
 };
 
 // Returns a sink for Connector::Start that posts the value of each record, one at a time and in the
@@ -34,8 +38,9 @@ struct WebhookSinkOptions {
 // same `webhook-id`. That is the record's header `id`, or else a hash of the record and its offset.
 //
 // A 2xx response acknowledges the record. 400, 413, 415 and 422 reject it permanently (see
-// ConnectorOptions::dead_letter_topic). Everything else is retried, not before the response's
-// Retry-After, up to an hour. Redirects are not followed.
+// ConnectorOptions::dead_letter_topic). After 410 the sink sends nothing until it is restarted.
+// Everything else is retried, not before the response's Retry-After, up to an hour. Redirects are
+// not followed.
 [[nodiscard]] std::unique_ptr<SinkTask> WebhookSink(WebhookSinkOptions options);
 
 }  // namespace eventlog::inline v1

@@ -29,6 +29,7 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux")
     linux/socket_calls.cc linux/system_random.cc)
   list(APPEND cold_sources linux/boot_id.cc linux/file_calls.cc linux/file_watch.cc
     linux/liveness_mark.cc linux/memory_calls.cc linux/network_file_system.cc)
+  eventlog_optional_sources(linux/child_process.cc)
 else()
   list(APPEND sources fallback/boot_id.cc fallback/cpus.cc fallback/file_watch.cc
     fallback/liveness_mark.cc fallback/poller.cc)

@@ -8,6 +8,7 @@
 #include "base/no_cancellation.h"
 #include "base/text.h"
 #include "eventlog/interruptible.h"
+#include "eventlog/random.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {
@@ -21,6 +22,14 @@ constexpr absl::Duration kStandbyInterval = absl::Milliseconds(100);
 
 // The supervisor whose step is executing on this thread.
 thread_local const Supervisor* stepping_supervisor = nullptr;
+
+// Shortens a backoff by up to a quarter, so that the runners that one outage has stopped do not all
+// retry simultaneously.
+absl::Duration WithJitter(absl::Duration backoff) {
+  char byte = 0;
+  Random::System()->Fill(absl::MakeSpan(&byte, 1));
+  return backoff - backoff * static_cast<unsigned char>(byte) / 1024;
+}
 
 }  // namespace
 
@@ -89,7 +98,9 @@ absl::Duration Supervisor::RunStep() {
   if (status.ok()) return result.pause;
   if (now.state == State::kStandby) return kStandbyInterval;
   if (now.state != State::kRetrying) return absl::ZeroDuration();
-  return std::max(backoff_.Next(result.max_backoff), result.pause);
+  const absl::Duration backoff = backoff_.Next(result.max_backoff);
+  const bool is_real_time = options_.driver == SupervisorOptions::Driver::kThread;
+  return std::max(is_real_time ? WithJitter(backoff) : backoff, result.pause);
 }
 
 RunStatus Supervisor::StatusAfter(const absl::Status& step, bool is_replaced,

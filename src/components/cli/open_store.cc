@@ -1,23 +1,12 @@
 #include "cli/open_store.h"
 
 #include <algorithm>
-#include <cstdlib>
-#include <initializer_list>
 #include <utility>
 
 #include "eventlog/status_macros.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
-
-// Returns `given`, or else the first of these environment variables that is set.
-std::string OrEnvironment(std::string given, std::initializer_list<const char*> variables) {
-  for (const char* const name : variables) {
-    const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): common usage
-    if (given.empty() && value != nullptr) given = value;
-  }
-  return given;
-}
 
 absl::StatusOr<std::shared_ptr<ObjectStore>> OpenPlainStore(const std::string& location,
                                                             const StoreArguments& arguments) {
@@ -36,16 +25,12 @@ absl::StatusOr<std::shared_ptr<ObjectStore>> OpenPlainStore(const std::string& l
   }
   const std::string path = location.substr(kScheme.size());
   const std::size_t slash = std::min(path.find('/'), path.size());
-  S3StoreOptions options = {
-      .bucket = path.substr(0, slash),
-      .prefix = path.substr(std::min(slash + 1, path.size())),
-      .endpoint = OrEnvironment(arguments.endpoint, {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}),
-      .tls = {.ca_file = OrEnvironment("", {"AWS_CA_BUNDLE"})},
-      .virtual_host = arguments.virtual_host,
-      .proxy = arguments.proxy};
-  const std::string region = OrEnvironment(arguments.region, {"AWS_REGION", "AWS_DEFAULT_REGION"});
-  if (!region.empty()) options.region = region;
-  return S3Store(std::move(options));
+  return S3Store({.bucket = path.substr(0, slash),
+                  .prefix = path.substr(std::min(slash + 1, path.size())),
+                  .region = arguments.region,
+                  .endpoint = arguments.endpoint,
+                  .virtual_host = arguments.virtual_host,
+                  .proxy = arguments.proxy});
 }
 
 }  // namespace

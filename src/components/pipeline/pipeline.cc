@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "eventlog/status_macros.h"
 #include "eventlog/testing/manual_clock.h"
@@ -33,17 +34,18 @@ bool HasPassword(std::string_view url) {
 
 void ReadUrl(std::string_view key, const std::string& url, const std::vector<Kind>& kinds,
              Settings* settings, Pipeline* pipeline) {
-  const std::string_view scheme = std::string_view(url).substr(0, url.find(':'));
+  const std::string scheme = absl::AsciiStrToLower(url.substr(0, url.find(':')));
   const auto kind = std::find_if(kinds.begin(), kinds.end(),
                                  [&](const Kind& known) { return known.scheme == scheme; });
   if (kind == kinds.end()) {
     return settings->Reject(key, fmt::format("must begin with one of {}{}", SchemesOf(kinds),
                                              key == "from" ? ", or be \"http\"" : ""));
   }
-  if (HasPassword(url)) {  // error messages include the URL and would reveal the password
+  // A webhook's whole URL is a secret, which its receiver issues.
+  if (HasPassword(url) && !scheme.starts_with("http")) {
     return settings->Reject(key, "contains a password; put it in a password file instead");
   }
-  pipeline->connectors.push_back(kind->read(url, settings));
+  pipeline->connectors.push_back(kind->read(scheme + url.substr(scheme.size()), settings));
 }
 
 void ReadHttp(Settings* settings, Pipeline* pipeline) {

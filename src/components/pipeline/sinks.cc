@@ -64,6 +64,7 @@ Plan ReadS3(const std::string& url, Settings* settings) {
 Plan ReadWebhook(const std::string& url, Settings* settings) {
   WebhookSinkOptions options = {.url = url};
   settings->Read("secret_file", &options.secret_file);
+  settings->Read("headers_file", &options.headers_file);
   settings->Read("proxy", &options.proxy);
   settings->Read("timeout", &options.timeout);
   ReadTls(settings, &options.tls);

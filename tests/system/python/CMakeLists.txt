@@ -64,8 +64,8 @@ endforeach()
 # Independent of the Python version, and of how the module was built.
 if(EVENTLOG_PYTHON AND NOT EVENTLOG_SANITIZE)
   file(GLOB contracts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} contract_*.py)
-  foreach(file ${contracts} event_store_faults.py outbox_faults.py serve_restarts.py
-               source_package.py type_checkers.py with_cli.py)
+  foreach(file ${contracts} aws_identities.py event_store_faults.py outbox_faults.py
+               serve_restarts.py source_package.py type_checkers.py with_cli.py)
     add_test(NAME "python: ${file}" COMMAND ${first} -m pytest -q ${file}
       WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties("python: ${file}" PROPERTIES

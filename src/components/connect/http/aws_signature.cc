@@ -3,6 +3,8 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
+#include <algorithm>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -35,6 +37,19 @@ std::string Sha256(std::string_view text) {
   EVENTLOG_ASSERT(
       EVP_Digest(text.data(), text.size(), BytesOf(&hash), nullptr, EVP_sha256(), nullptr) == 1);
   return hash;
+}
+
+std::string Md5(std::string_view text) {
+  std::string hash(EVP_MAX_MD_SIZE, '\0');
+  unsigned bytes = 0;
+  EVP_Digest(text.data(), text.size(), BytesOf(&hash), &bytes, EVP_md5(), nullptr);
+  return hash.substr(0, bytes);
+}
+
+AwsAddress SplitAwsUrl(const std::string& url) {
+  const std::size_t host = std::min(url.find("://") + 3, url.size());
+  const std::size_t path = std::min(url.find('/', host), url.size());
+  return {url.substr(0, host), url.substr(host, path - host), url.substr(path)};
 }
 
 std::string EncodeAwsPath(std::string_view path) {
@@ -77,9 +92,9 @@ std::vector<std::string> SignAwsRequest(const AwsRequest& request,
   }
   absl::StrAppend(&canonical, "\n", names, "\n", body_hash);
 
-  const std::string scope = fmt::format("{}/{}/s3/aws4_request", day, region);
+  const std::string scope = fmt::format("{}/{}/{}/aws4_request", day, region, request.service);
   std::string key = "AWS4" + credentials.secret_access_key;
-  for (const std::string& part : {day, region, std::string("s3"), std::string("aws4_request")}) {
+  for (const std::string& part : {day, region, request.service, std::string("aws4_request")}) {
     key = HmacSha256(key, part);
   }
   const std::string signature = absl::BytesToHexString(HmacSha256(

@@ -16,12 +16,13 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "base/text.h"
-#include "base/utf8.h"
 #include "connect/http/aws_signature.h"
 #include "connect/http/http_client.h"
+#include "connect/http/url.h"
 #include "fmt/format.h"
 #include "io/secret_file.h"
 #include "text/json_text.h"
+#include "text/text_decoder.h"
 
 namespace eventlog::inline v1 {
 namespace {
@@ -32,15 +33,6 @@ constexpr std::size_t kMaxIdBytes = 512;
 // Limits the bulk response to the fields that the sink needs. The full response is large.
 constexpr std::string_view kBulkPath =
     "/_bulk?filter_path=error,items.*.status,items.*.error.type,items.*.error.reason";
-
-bool IsUtf8(std::string_view text) {
-  for (std::size_t at = 0; at < text.size();) {
-    const std::size_t bytes = internal::Utf8CharBytes(text, at);
-    if (bytes == 0) return false;
-    at += bytes;
-  }
-  return true;
-}
 
 // Returns the member `name` of `object`, or null if it is absent.
 const json& MemberOf(const json& object, const char* name) {
@@ -119,11 +111,12 @@ class ElasticsearchTask final : public SinkTask {
   explicit ElasticsearchTask(ElasticsearchSinkOptions options)
       : options_(std::move(options)),
         url_(internal::WithoutSlashes(options_.url) + std::string(kBulkPath)),
-        http_(options_.tls) {}
+        http_({options_.tls}) {}
 
   absl::Status CheckOptions() const override {
     internal::ValidationErrors errors;
-    internal::CheckServer("url", options_.url, options_.tls, &errors);
+    internal::CheckServer("url", options_.url, &errors);
+    internal::CheckRoute(options_.tls, "", &errors);
     errors.Require(options_.user.empty() == options_.password_file.empty(),
                    "user and password_file must be set together");
     return errors.Check("ElasticsearchSinkOptions");
@@ -286,7 +279,7 @@ class ElasticsearchTask final : public SinkTask {
                          absl::ToUnixMillis(record.timestamp));
     }
     const std::string id = record.key.value_or("");
-    if (!id.empty() && id.size() <= kMaxIdBytes && IsUtf8(id)) return id;
+    if (!id.empty() && id.size() <= kMaxIdBytes && text::IsUtf8(id)) return id;
     return absl::InvalidArgumentError(
         "cannot use the key as a document ID: it must be 1 to 512 bytes of UTF-8");
   }

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/no_cancellation.h"
+#include "connect/http/url.h"
+#include "eventlog/clock.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {
@@ -11,6 +13,8 @@ namespace {
 
 constexpr long kMaxConnectSeconds = 10;
 constexpr int kMaxPollMs = 1000;  // libcurl checks its timeouts at least this often
+// How long to wait for a body that is not needed. Its end allows the connection to be reused.
+constexpr int kBodyGraceMs = 100;
 
 CURLM* NewCalls() {
   StartCurl();
@@ -19,11 +23,38 @@ CURLM* NewCalls() {
 
 }  // namespace
 
-HttpClient::HttpClient(TlsOptions tls, Proxy proxy)
-    : tls_(std::move(tls)),
-      proxy_(std::move(proxy)),
+HttpClient::HttpClient(HttpRoute route)
+    : route_(std::move(route)),
       calls_(NewCalls(), &curl_multi_cleanup),
       call_(curl_easy_init(), &curl_easy_cleanup) {}
+
+void HttpClient::SetUp(const HttpCall& call, CurlResponse* response) {
+  CURL* const curl = call_.get();
+  curl_easy_reset(curl);  // resets the options but keeps the connection open
+  curl_easy_setopt(curl, CURLOPT_URL, call.url.c_str());
+  curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
+  curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, call.method.c_str());
+  if (!call.body.empty() || call.method == "POST") {
+    curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(call.body.size()));
+    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, call.body.empty() ? "" : call.body.data());
+  }
+  if (!route_.proxy.empty()) {
+    curl_easy_setopt(curl, CURLOPT_PROXY, route_.proxy.c_str());
+    curl_easy_setopt(curl, CURLOPT_NOPROXY, "");
+  } else if (!route_.uses_environment_proxy) {
+    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
+  }
+  curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT,
+                   std::min(kMaxConnectSeconds, call.max_stall_seconds));
+  if (call.timeout == absl::InfiniteDuration()) {
+    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, call.max_stall_seconds);
+  } else {
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS,
+                     static_cast<long>(absl::ToInt64Milliseconds(call.timeout)));
+  }
+  SetUpCall(curl, route_.tls, response);
+}
 
 absl::StatusOr<HttpResult> HttpClient::Send(const HttpCall& call) {
   is_woken_.store(false);
@@ -34,51 +65,56 @@ absl::StatusOr<HttpResult> HttpClient::Send(const HttpCall& call) {
   headers.reset(curl_slist_append(nullptr, "Expect:"));
   for (const std::string& header : call.headers) curl_slist_append(headers.get(), header.c_str());
   CurlResponse response = {.max_bytes = call.max_response_bytes};
+  SetUp(call, &response);
   CURL* const curl = call_.get();
-  curl_easy_reset(curl);  // resets the options but keeps the connection open
-  curl_easy_setopt(curl, CURLOPT_URL, call.url.c_str());
-  curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
   curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());
-  curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, call.method.c_str());
-  if (!call.body.empty() || call.method == "POST") {
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(call.body.size()));
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, call.body.empty() ? "" : call.body.data());
-  }
-  if (!proxy_.url.empty()) {
-    curl_easy_setopt(curl, CURLOPT_PROXY, proxy_.url.c_str());
-    curl_easy_setopt(curl, CURLOPT_NOPROXY, "");
-  } else if (!proxy_.from_environment) {
-    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-  }
-  curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT,
-                   std::min(kMaxConnectSeconds, call.max_stall_seconds));
-  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
-  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, call.max_stall_seconds);
-  SetUpCall(curl, tls_, &response);
   curl_multi_add_handle(calls_.get(), curl);
-  const CURLcode done = Perform();
+  const CURLcode done = Perform(call);
   curl_multi_remove_handle(calls_.get(), curl);
   curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, nullptr);
-  if (done == CURLE_OK) {
-    HttpResult result = {.body = std::move(response.body)};
-    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &result.status);
-    curl_off_t seconds = 0;
-    curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &seconds);
-    result.retry_after = absl::Seconds(seconds);
-    return result;
+  if (done == CURLE_OK || (call.needs_only_status && ResponseStatus() >= 200)) {
+    return ResultWith(std::move(response.body));
   }
-  const std::string url = call.url.substr(0, call.url.find('?'));
-  if (done == CURLE_ABORTED_BY_CALLBACK) return absl::CancelledError(url);
-  return response.ToStatus(url, done);
+  if (done == CURLE_ABORTED_BY_CALLBACK) return absl::CancelledError(OriginOf(call.url));
+  return response.ToStatus(OriginOf(call.url), done);
 }
 
-CURLcode HttpClient::Perform() {
+long HttpClient::ResponseStatus() const {
+  long status = 0;
+  curl_easy_getinfo(call_.get(), CURLINFO_RESPONSE_CODE, &status);
+  return status;
+}
+
+HttpResult HttpClient::ResultWith(std::string body) const {
+  HttpResult result = {.status = ResponseStatus(), .body = std::move(body)};
+  curl_off_t seconds = 0;
+  curl_easy_getinfo(call_.get(), CURLINFO_RETRY_AFTER, &seconds);
+  result.retry_after = absl::Seconds(seconds);
+  curl_header* date = nullptr;
+  if (curl_easy_header(call_.get(), "Date", 0, CURLH_HEADER, -1, &date) == CURLHE_OK) {
+    const int64_t unix_seconds = curl_getdate(date->value, nullptr);
+    if (unix_seconds > 0) result.date = absl::FromUnixSeconds(unix_seconds);
+  }
+  return result;
+}
+
+CURLcode HttpClient::Perform(const HttpCall& call) {
   const internal::NoCancellation no_cancellation;
+  absl::Duration grace_end = absl::InfiniteDuration();
   for (int running = 1;;) {
     if (curl_multi_perform(calls_.get(), &running) != CURLM_OK) return CURLE_FAILED_INIT;
     if (running == 0) break;
     if (is_woken_.load()) return CURLE_ABORTED_BY_CALLBACK;
-    curl_multi_poll(calls_.get(), nullptr, 0, kMaxPollMs, nullptr);
+    curl_off_t sent = 0;  // a server can respond before it has read the request
+    curl_easy_getinfo(call_.get(), CURLINFO_SIZE_UPLOAD_T, &sent);
+    const bool has_enough =
+        call.needs_only_status && ResponseStatus() >= 200 && sent >= std::ssize(call.body);
+    if (has_enough) {
+      const absl::Duration now = Clock::System()->Monotonic();
+      if (now >= grace_end) return CURLE_OK;
+      grace_end = std::min(grace_end, now + absl::Milliseconds(kBodyGraceMs));
+    }
+    curl_multi_poll(calls_.get(), nullptr, 0, has_enough ? kBodyGraceMs : kMaxPollMs, nullptr);
   }
   int left = 0;
   const CURLMsg* const message = curl_multi_info_read(calls_.get(), &left);
@@ -90,29 +126,9 @@ void HttpClient::Wakeup() {
   curl_multi_wakeup(calls_.get());
 }
 
-void CheckServer(std::string_view option, const std::string& url, const TlsOptions& tls,
-                 ValidationErrors* errors) {
-  const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), &curl_url_cleanup);
-  // Reject credentials in the URL, because error messages include the URL.
-  const bool is_server = (url.starts_with("http://") || url.starts_with("https://")) &&
-                         url.find_first_of("?#@") == std::string::npos &&
-                         curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) == CURLUE_OK;
-  errors->Require(
-      is_server,
-      fmt::format("{} must be an address such as https://10.0.0.1:9200, without credentials",
-                  option));
-  errors->Require(tls.certificate_file.empty() == tls.private_key_file.empty(),
-                  "certificate_file and private_key_file must be set together");
-}
-
-std::string WithoutSlashes(std::string url) {
-  while (url.ends_with('/')) url.pop_back();
-  return url;
-}
-
 absl::Status HttpError(const std::string& url, long status, std::string_view words) {
   const bool has_words = words.find_first_not_of(": ") != std::string_view::npos;
-  const std::string message = fmt::format("{} returned HTTP {}{}", url, status,
+  const std::string message = fmt::format("{} returned HTTP {}{}", OriginOf(url), status,
                                           has_words ? ": " + PrintableLine(words) : "");
   switch (status) {
     case 401:

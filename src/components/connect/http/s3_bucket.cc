@@ -5,7 +5,7 @@
 
 #include "absl/strings/escaping.h"
 #include "connect/http/aws_signature.h"
-#include "eventlog/clock.h"
+#include "connect/http/url.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 
@@ -22,16 +22,8 @@ constexpr long kHttpNotImplemented = 501;
 
 }  // namespace
 
-std::string_view XmlElement(std::string_view xml, std::string_view name) {
-  const std::string open = fmt::format("<{}>", name);
-  const std::size_t begin = xml.find(open);
-  const std::size_t end = xml.find(fmt::format("</{}>", name));
-  if (begin == std::string_view::npos || end == std::string_view::npos) return {};
-  return xml.substr(begin + open.size(), std::max(end, begin + open.size()) - begin - open.size());
-}
-
 bool IsConditionRejected(const HttpResult& result) {
-  const std::string_view code = XmlElement(result.body, "Code");
+  const std::string code = AwsErrorIn(result).code;
   return result.status == kHttpNotImplemented ||
          (result.status == kHttpBadRequest &&
           (code == "NotImplemented" || code == "InvalidArgument" || code == "InvalidRequest"));
@@ -39,48 +31,44 @@ bool IsConditionRejected(const HttpResult& result) {
 
 bool IsTokenRejected(const HttpResult& result) {
   if (result.status != kHttpBadRequest && result.status != kHttpForbidden) return false;
-  const std::string_view code = XmlElement(result.body, "Code");
+  const std::string code = AwsErrorIn(result).code;
   return code == "ExpiredToken" || code == "InvalidToken" || code == "TokenRefreshRequired" ||
          code == "InvalidAccessKeyId";
 }
 
 S3Bucket::S3Bucket(S3SinkOptions options, long max_stall_seconds,
-                   std::shared_ptr<AwsCredentialSource> credentials)
+                   std::shared_ptr<AwsSession> session)
     : options_(std::move(options)),
       max_stall_seconds_(max_stall_seconds),
-      credentials_(std::move(credentials)),
-      http_(options_.tls, {options_.proxy, /*from_environment=*/options_.endpoint.empty()}) {
-  if (credentials_ == nullptr) {
-    credentials_ = std::make_shared<AwsCredentialSource>(options_.credentials_file,
-                                                         options_.profile, options_.region);
-  }
+      session_(session == nullptr ? std::make_shared<AwsSession>(options_) : std::move(session)) {}
+
+void S3Bucket::Locate(const AwsEndpoint& endpoint) {
+  address_ = SplitAwsUrl(endpoint.url);
   // Amazon's wildcard TLS certificate would not match a host name with a bucket that has a dot.
-  const bool is_in_host = options_.virtual_host || (options_.endpoint.empty() &&
-                                                    options_.bucket.find('.') == std::string::npos);
-  url_ = !options_.endpoint.empty() ? WithoutSlashes(options_.endpoint)
-                                    : fmt::format("https://s3.{}.amazonaws.com", options_.region);
-  const std::size_t host = std::min(url_.find("://") + 3, url_.size());
-  if (is_in_host) url_.insert(host, options_.bucket + ".");
-  const std::size_t path = std::min(url_.find('/', host), url_.size());
-  host_ = url_.substr(host, path - host);
-  path_ = url_.substr(path) + (is_in_host ? "" : "/" + options_.bucket);
-  url_.resize(path);
+  if (options_.virtual_host ||
+      (endpoint.is_amazon && options_.bucket.find('.') == std::string::npos)) {
+    address_.host = options_.bucket + "." + address_.host;
+  } else {
+    address_.path += "/" + options_.bucket;
+  }
+  HttpRoute route = {options_.tls, options_.proxy, /*uses_environment_proxy=*/endpoint.is_amazon};
+  route.tls.ca_file = endpoint.ca_file;
+  http_.set_route(std::move(route));
 }
 
 void S3Bucket::CheckOptions(ValidationErrors* errors) const {
   errors->Require(!options_.bucket.empty(), "bucket must not be empty");
-  errors->Require(!options_.region.empty(), "region must not be empty");
-  CheckServer("endpoint", url_, options_.tls, errors);
-  errors->Require(options_.proxy.empty() || options_.proxy.find("://") != std::string::npos,
-                  "proxy must be a URL such as http://10.0.0.1:3128");
+  errors->Require(options_.bucket.find_first_of("/?#@\\ \r\n") == std::string::npos,
+                  "bucket must be only the name of a bucket");
+  if (!options_.endpoint.empty()) CheckServer("endpoint", options_.endpoint, errors);
+  CheckRoute(options_.tls, options_.proxy, errors);
 }
 
 absl::Status S3Bucket::CheckAccess() {
   EVENTLOG_ASSIGN_OR_RETURN(const HttpResult result, Send({"GET", "/", "list-type=2&max-keys=0"}));
   // The sink does not need permission to list the bucket. An AccessDenied response still proves
   // that the credentials are valid.
-  const bool is_valid =
-      result.status == kHttpOk || XmlElement(result.body, "Code") == "AccessDenied";
+  const bool is_valid = result.status == kHttpOk || AwsErrorIn(result).code == "AccessDenied";
   return is_valid ? absl::OkStatus() : ErrorOf("/", result);
 }
 
@@ -132,36 +120,42 @@ absl::StatusOr<HttpResult> S3Bucket::Send(const S3Request& unsigned_request) {
   // Size limit for a downloaded object. The option object_bytes is at most 1 GiB, and an object
   // exceeds it by at most the records of one poll.
   constexpr std::size_t kMaxObjectBytes = (std::size_t{2} << 30) - 1;
-  EVENTLOG_ASSIGN_OR_RETURN(const AwsCredentials credentials,
-                            credentials_->Get(Clock::System()->Now()));
+  EVENTLOG_ASSIGN_OR_RETURN(const AwsSession::Access access,
+                            session_->Get(session_->clock().Now()));
+  if (address_.host.empty()) Locate(access.endpoints.s3);
   AwsRequest request = {.method = method,
-                        .host = host_,
-                        .path = EncodeAwsPath(path_ + name),
+                        .host = address_.host,
+                        .path = EncodeAwsPath(address_.path + name),
                         .query = query,
                         .body = body};
   if (method == "PUT") {
     // libcurl's default is the type of a form, and it would not be signed.
     request.headers["content-type"] = "application/octet-stream";
-    // Buckets with Object Lock require a checksum.
-    request.headers["x-amz-checksum-sha256"] = absl::Base64Escape(Sha256(body));
+    // Object Lock requires a checksum, and this is the only one that all providers accept.
+    if (const std::string md5 = Md5(body); !md5.empty()) {
+      request.headers["content-md5"] = absl::Base64Escape(md5);
+    }
   }
   HttpCall call = {
       .method = method,
-      .url = url_ + request.path + (query.empty() ? "" : "?" + query),
-      .headers = SignAwsRequest(request, credentials, options_.region, Clock::System()->Now()),
+      .url = address_.scheme + address_.host + request.path + (query.empty() ? "" : "?" + query),
       .body = body,
       .max_response_bytes = kMaxObjectBytes,
       .max_stall_seconds = max_stall_seconds_};
-  if (!header.empty()) call.headers.push_back(header);
-  absl::StatusOr<HttpResult> result = http_.Send(call);
-  if (result.ok() && IsTokenRejected(*result)) credentials_->NoteRejection();
+  absl::StatusOr<HttpResult> result = session_->clock().Send([&](absl::Time now) {
+    call.headers = SignAwsRequest(request, access.credentials, access.endpoints.region, now);
+    if (!unsigned_request.header.empty()) call.headers.push_back(unsigned_request.header);
+    return http_.Send(call);
+  });
+  if (result.ok() && IsTokenRejected(*result)) session_->NoteRejection();
   return result;
 }
 
 absl::Status S3Bucket::ErrorOf(const std::string& name, const HttpResult& result) const {
-  return HttpError(
-      url_ + path_ + name, result.status,
-      fmt::format("{}: {}", XmlElement(result.body, "Code"), XmlElement(result.body, "Message")));
+  const absl::Status error =
+      HttpError(address_.scheme + address_.host, result.status, AwsErrorIn(result).Text());
+  return {error.code(),
+          fmt::format("s3://{}{}: {}", options_.bucket, name, std::string(error.message()))};
 }
 
 }  // namespace eventlog::inline v1::internal

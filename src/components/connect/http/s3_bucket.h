@@ -8,7 +8,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "connect/http/aws_credentials.h"
+#include "base/validation_errors.h"
+#include "connect/http/aws_session.h"
 #include "connect/http/http_client.h"
 #include "eventlog/s3_sink.h"
 
@@ -24,8 +25,6 @@ struct S3Request {
   std::string header = {};  // an additional one, which is not signed
 };
 
-// Returns the text between <name> and </name>, or an empty string if the element is absent.
-std::string_view XmlElement(std::string_view xml, std::string_view name);
 // Whether this response to a conditional PUT may mean that the server does not support
 // `If-None-Match`.
 bool IsConditionRejected(const HttpResult& result);
@@ -33,8 +32,8 @@ bool IsConditionRejected(const HttpResult& result);
 // Whether the response says that the credentials have expired or were replaced.
 bool IsTokenRejected(const HttpResult& result);
 
-// Requests block, and fail with the errors of HttpClient::Send and HttpError. Object names begin
-// with '/'. One thread at a time may call the methods, except for Wakeup.
+// Requests block, and fail with the errors of AwsSession::Get, HttpClient::Send and HttpError.
+// Object names begin with '/'. One thread at a time may call the methods, except for Wakeup.
 class S3Bucket {
  public:
   struct Creation {
@@ -48,10 +47,10 @@ class S3Bucket {
     std::string existing = {};
   };
 
-  // Clients of one bucket can share their `credentials`. Null: the client has its own.
+  // Clients of one bucket can share their `session`. Null: the client has its own.
   explicit S3Bucket(S3SinkOptions options, long max_stall_seconds = HttpCall().max_stall_seconds,
-                    std::shared_ptr<AwsCredentialSource> credentials = nullptr);
-  const std::shared_ptr<AwsCredentialSource>& credentials() const { return credentials_; }
+                    std::shared_ptr<AwsSession> session = nullptr);
+  const std::shared_ptr<AwsSession>& session() const { return session_; }
 
   // Adds an error for each invalid option that concerns the bucket or its server.
   void CheckOptions(ValidationErrors* errors) const;
@@ -73,14 +72,13 @@ class S3Bucket {
   // Sends a PUT with `If-None-Match: *`. If the server does not support that header and
   // `may_replace` is set, repeats the request without it.
   absl::StatusOr<HttpResult> Put(const std::string& name, std::string_view body, bool may_replace);
+  void Locate(const AwsEndpoint& endpoint);
 
   const S3SinkOptions options_;
   const long max_stall_seconds_;
-  std::shared_ptr<AwsCredentialSource> credentials_;
-  std::string url_;   // scheme and host of the server
-  std::string host_;  // host part of url_
-  std::string path_;  // path of the bucket; empty if the bucket is part of the host name
-  HttpClient http_;
+  const std::shared_ptr<AwsSession> session_;
+  AwsAddress address_;  // of the bucket; set by Send
+  HttpClient http_{{}};
   bool rejects_conditions_ = false;  // the server does not support `If-None-Match` in a PUT
 };
 

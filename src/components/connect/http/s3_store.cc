@@ -3,13 +3,11 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/numbers.h"
-#include "absl/strings/str_replace.h"
 #include "base/mutex.h"
 #include "base/no_cancellation.h"
-#include "base/text.h"
 #include "connect/http/aws_signature.h"
 #include "connect/http/s3_bucket.h"
+#include "connect/http/url.h"
 #include "eventlog/clock.h"
 #include "eventlog/object_store.h"
 #include "eventlog/status_macros.h"
@@ -19,30 +17,14 @@ namespace eventlog::inline v1 {
 namespace internal {
 namespace {
 
-// Some servers use a key as their continuation token, which may then need escaping.
-std::string DecodeXmlText(std::string_view text) {
-  return absl::StrReplaceAll(ToAbsl(text), {{"&amp;", "&"},
-                                            {"&lt;", "<"},
-                                            {"&gt;", ">"},
-                                            {"&quot;", "\""},
-                                            {"&apos;", "'"},
-                                            {"&#34;", "\""},
-                                            {"&#39;", "'"}});
-}
-
-// Appends the objects in one page of a listing. Only the part after the last '/' is taken from the
-// response, because the prefix may be escaped.
-void AppendListed(std::string_view page, const std::string& folder,
+// Appends the objects in one page of a listing.
+void AppendListed(pugi::xml_node page, const std::string& folder,
                   std::vector<ListedObject>* objects) {
-  constexpr std::string_view kEnd = "</Contents>";
-  for (std::size_t end = page.find(kEnd); end != std::string_view::npos; end = page.find(kEnd)) {
-    const std::string_view entry = page.substr(0, end);
-    const std::string_view key = XmlElement(entry, "Key");
+  for (const pugi::xml_node entry : page.children("Contents")) {
+    const std::string_view key = entry.child_value("Key");
     const std::string_view file = key.substr(key.rfind('/') + 1);
-    int64_t bytes = 0;
-    if (!absl::SimpleAtoi(ToAbsl(XmlElement(entry, "Size")), &bytes)) bytes = -1;
+    const int64_t bytes = entry.child("Size").text().as_llong(-1);
     if (!file.empty()) objects->push_back({fmt::format("{}/{}", folder, file), bytes});
-    page.remove_prefix(end + kEnd.size());
   }
 }
 
@@ -55,18 +37,10 @@ bool BlamesCondition(const HttpResult& result) {
           body.find("conditional") != std::string::npos);
 }
 
-// Whether a repetition of the request would be rejected too, until the configuration changes.
-bool IsMisdirected(const HttpResult& result) {
-  const std::string_view code = XmlElement(result.body, "Code");
-  const bool is_transfer_error = code == "RequestTimeout" || code == "IncompleteBody" ||
-                                 code == "BadDigest" || code == "XAmzContentSHA256Mismatch";
-  return result.status == 301 || (result.status == 400 && !is_transfer_error);
-}
-
 class BucketStore final : public ObjectStore {
  public:
-  BucketStore(S3SinkOptions options, std::shared_ptr<AwsCredentialSource> credentials)
-      : options_(std::move(options)), credentials_(std::move(credentials)) {}
+  BucketStore(S3SinkOptions options, std::shared_ptr<AwsSession> session)
+      : options_(std::move(options)), session_(std::move(session)) {}
 
   std::string location() const override {
     return WithoutSlashes(fmt::format("s3://{}/{}", options_.bucket, options_.prefix));
@@ -116,13 +90,14 @@ class BucketStore final : public ObjectStore {
                           : "&start-after=" + EncodeAwsParameter(options_.prefix + after));
       EVENTLOG_ASSIGN_OR_RETURN(const auto page,
                                 Send({.method = "GET", .name = "/", .query = query}));
-      token = DecodeXmlText(XmlElement(page, "NextContinuationToken"));
-      if (page.find("</ListBucketResult>") == std::string::npos ||
-          (XmlElement(page, "IsTruncated") == "true" && token.empty())) {
+      const XmlResponse listing(page);
+      token = listing.root().child_value("NextContinuationToken");
+      if (listing.root().name() != std::string_view("ListBucketResult") ||
+          (listing.root().child("IsTruncated").text().as_bool() && token.empty())) {
         return absl::UnavailableError(
             fmt::format("malformed listing of {}: {}", location(), PrintableLine(page)));
       }
-      AppendListed(page, folder, &objects);
+      AppendListed(listing.root(), folder, &objects);
     } while (!token.empty() && std::ssize(objects) < limit);
     return objects;
   }
@@ -145,7 +120,7 @@ class BucketStore final : public ObjectStore {
     if (result.status / 100 == 2) return std::move(result.body);
     if (result.status == 416) return "";  // the object is empty
     const absl::Status error = client->ErrorOf(request.name, result);
-    const std::string_view code = XmlElement(result.body, "Code");
+    const std::string code = AwsErrorIn(result).code;
     if (result.status == 412) return absl::AlreadyExistsError(error.message());
     if (request.header == kIfAbsentHeader && BlamesCondition(result)) {
       return absl::FailedPreconditionError(
@@ -156,12 +131,13 @@ class BucketStore final : public ObjectStore {
       return absl::ResourceExhaustedError(error.message());
     }
     if (IsTokenRejected(result)) return absl::UnauthenticatedError(error.message());
-    if (IsMisdirected(result)) {
+    // Some providers allow one write of a name per second.
+    if (result.status == 429) internal::UncancellableSleep(absl::Milliseconds(300));
+    if (IsAwsTransient(result)) return absl::UnavailableError(error.message());
+    if (result.status == 301 || result.status == 400) {
       return absl::PermissionDeniedError(std::string(error.message()) +
                                          "; check the region and the endpoint");
     }
-    // Some providers allow one write of a name per second.
-    if (result.status == 429) internal::UncancellableSleep(absl::Milliseconds(300));
     // A 404 from a proxy does not prove that the object is missing.
     if (absl::IsNotFound(error) && code != "NoSuchKey")
       return absl::UnavailableError(error.message());
@@ -177,7 +153,7 @@ class BucketStore final : public ObjectStore {
     std::list<S3Bucket>::iterator client;
     {
       MutexLock lock(&mutex_);
-      if (idle_.empty()) idle_.emplace_back(options_, kMaxStallSeconds, credentials_);
+      if (idle_.empty()) idle_.emplace_back(options_, kMaxStallSeconds, session_);
       client = idle_.begin();
       busy_.splice(busy_.end(), idle_, client);
     }
@@ -194,7 +170,7 @@ class BucketStore final : public ObjectStore {
   }
 
   const S3SinkOptions options_;
-  const std::shared_ptr<AwsCredentialSource> credentials_;
+  const std::shared_ptr<AwsSession> session_;
   Mutex mutex_;
   std::list<S3Bucket> idle_ ABSL_GUARDED_BY(mutex_);  // each has one connection
   std::list<S3Bucket> busy_ ABSL_GUARDED_BY(mutex_);
@@ -223,7 +199,7 @@ absl::StatusOr<std::shared_ptr<ObjectStore>> S3Store(S3StoreOptions options) {
                    fmt::format("prefix must not contain {}", part));
   }
   EVENTLOG_RETURN_IF_ERROR(errors.Check("S3StoreOptions"));
-  return std::make_shared<internal::BucketStore>(bucket, client.credentials());
+  return std::make_shared<internal::BucketStore>(bucket, client.session());
 }
 
 }  // namespace eventlog::inline v1

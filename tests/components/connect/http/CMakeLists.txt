@@ -25,7 +25,7 @@ eventlog_test(http_sinks
   webhook_test.cc)
 add_dependencies(http_sinks_tests sink_program)
 target_link_libraries(http_sinks_tests PRIVATE
-  eventlog_http_sinks eventlog_text CURL::libcurl OpenSSL::Crypto ZLIB::ZLIB)
+  eventlog_http_sinks eventlog_text CURL::libcurl OpenSSL::Crypto pugixml::pugixml ZLIB::ZLIB)
 
 if(SEAWEEDFS)
   eventlog_test(seaweedfs real_s3_test.cc)

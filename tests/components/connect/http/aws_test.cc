@@ -1,9 +1,10 @@
-// Tests of request signing, against the examples in the S3 documentation, and of credential lookup.
+// Tests of request signing, against the examples in the S3 documentation, and of credentials over
+// time. tests/system/python/aws_identities.py compares the choice of credentials with botocore.
 #include <cstdlib>
 #include <string>
 
 #include "components/connect/http/mock_server.h"
-#include "connect/http/aws_credentials.h"
+#include "connect/http/aws_session.h"
 #include "connect/http/aws_signature.h"
 #include "eventlog/object_store.h"
 #include "fmt/format.h"
@@ -27,37 +28,37 @@ std::string SignatureOf(const AwsRequest& request) {
 // Unsets the environment variables that select this machine's AWS credentials.
 struct NoAwsEnvironment {
   NoAwsEnvironment() {
-    for (const char* const name :
-         {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_PROFILE",
-          "AWS_SHARED_CREDENTIALS_FILE", "AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_ENDPOINT_URL_STS",
-          "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI",
-          "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", "AWS_EC2_METADATA_SERVICE_ENDPOINT",
-          "AWS_EC2_METADATA_DISABLED"}) {
-      unsetenv(name);
+    std::vector<std::string> names;
+    for (char** variable = environ; *variable != nullptr; ++variable) {
+      const std::string_view text = *variable;
+      if (text.starts_with("AWS_")) names.emplace_back(text.substr(0, text.find('=')));
     }
+    for (const std::string& name : names) unsetenv(name.c_str());
+    for (const char* const name : {"AWS_CONFIG_FILE", "BOTO_CONFIG"}) setenv(name, "/dev/null", 1);
   }
 };
 
 // Plays STS, the container agent and the instance metadata service on the loopback interface.
 struct RoleService {
+  using Source = AwsIdentity::Source;
   using Request = test::MockServer::Request;
   using Response = test::MockServer::Response;
 
   RoleService() {
-    setenv("AWS_SHARED_CREDENTIALS_FILE", (directory / "none").c_str(), 1);
+    setenv("AWS_SHARED_CREDENTIALS_FILE", (directory / "keys").c_str(), 1);
     test::WriteFileText(directory / "token", "pod/token\n");
   }
   ~RoleService() { const NoAwsEnvironment again; }
   RoleService(const RoleService&) = delete;
   RoleService& operator=(const RoleService&) = delete;
 
-  void Select(AwsRole::Kind kind) const {
+  void Select(AwsIdentity::Source kind) const {
     const std::string token = directory / "token";
-    if (kind == AwsRole::Kind::kWebIdentity) {
+    if (kind == Source::kWebIdentity) {
       setenv("AWS_ENDPOINT_URL_STS", server.url().c_str(), 1);
       setenv("AWS_ROLE_ARN", "arn:role/a", 1);
       setenv("AWS_WEB_IDENTITY_TOKEN_FILE", token.c_str(), 1);
-    } else if (kind == AwsRole::Kind::kContainer) {
+    } else if (kind == Source::kContainer) {
       setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", (server.url() + "/task").c_str(), 1);
       setenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", token.c_str(), 1);
     } else {
@@ -65,7 +66,7 @@ struct RoleService {
     }
   }
   Response Respond(Request request) {
-    if (is_down) return {503};
+    if (is_down) return {400, "<Error><Code>Throttling</Code></Error>"};
     const std::string roles = "/latest/meta-data/iam/security-credentials/";
     const bool has_session = request.headers["x-aws-ec2-metadata-token"] == "session";
     if (request.method == "PUT" && request.target == "/latest/api/token") return {200, "session"};
@@ -73,10 +74,12 @@ struct RoleService {
     const std::string end = absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", expires, absl::UTCTimeZone());
     if (request.body.ends_with(
             "RoleArn=arn%3Arole%2Fa&RoleSessionName=eventlog&WebIdentityToken=pod%2Ftoken")) {
-      return {200,
-              fmt::format("<AccessKeyId>key{}</AccessKeyId><SecretAccessKey>s</SecretAccessKey>"
-                          "<SessionToken>t</SessionToken><Expiration>{}</Expiration>",
-                          ++issued, end)};
+      return {
+          200,
+          fmt::format(
+              "<Credentials><AccessKeyId>key{}</AccessKeyId><SecretAccessKey>s</SecretAccessKey>"
+              "<SessionToken>t</SessionToken><Expiration>{}</Expiration></Credentials>",
+              ++issued, end)};
     }
     const bool is_task =
         request.target == "/task" && request.headers["authorization"] == "pod/token";
@@ -90,7 +93,7 @@ struct RoleService {
   const NoAwsEnvironment nothing;
   const test::TempDir directory;
   const absl::Time now = absl::FromUnixSeconds(absl::ToUnixSeconds(absl::Now()));
-  const absl::Time expires = now + absl::Hours(1);
+  absl::Time expires = now + absl::Hours(1);
   std::atomic<bool> is_down = false;
   std::atomic<int> issued = 0;
   const test::MockServer server{[this](const Request& request) { return Respond(request); }};
@@ -100,47 +103,71 @@ struct RoleService {
 
 TEST_CASE_METHOD(RoleService, "a role's credentials are cached, and renewed before they expire",
                  "[http_sinks]") {
-  Select(
-      GENERATE(AwsRole::Kind::kWebIdentity, AwsRole::Kind::kContainer, AwsRole::Kind::kInstance));
-  AwsCredentialSource source("", "", "eu-west-1");
-  REQUIRE(source.Get(now).status().ToString() == "OK");
-  CHECK(source.Get(now)->session_token == "t");
-  CHECK(source.Get(expires - absl::Minutes(6))->access_key_id == "key1");
-  CHECK(source.Get(expires - absl::Minutes(4))->access_key_id == "key2");
+  const Source source = GENERATE(Source::kWebIdentity, Source::kContainer, Source::kInstance);
+  Select(source);
+  AwsSession session({});
+  const auto key_at = [&session](absl::Time time) {
+    const auto access = session.Get(time);
+    return access.ok() ? access->credentials.access_key_id : access.status().ToString();
+  };
+  REQUIRE(key_at(now) == "key1");
+  CHECK(session.Get(now)->credentials.session_token == "t");
+  CHECK(key_at(expires - absl::Minutes(6)) == "key1");
+  CHECK(key_at(expires - absl::Minutes(4)) == "key2");
   is_down = true;
-  CHECK(source.Get(expires - absl::Minutes(1))->access_key_id == "key2");
-  CHECK(absl::IsUnavailable(source.Get(expires).status()));
-  CHECK(absl::IsUnauthenticated(AwsCredentialSource("", "named", "eu-west-1").Get(now).status()));
+  CHECK(key_at(expires - absl::Minutes(1)) == "key2");
+  CHECK_THAT(key_at(expires),
+             Catch::StartsWith(source == Source::kInstance ? "key2" : "UNAVAILABLE"));
+  CHECK(absl::IsUnauthenticated(AwsSession({.profile = "named"}).Get(now).status()));
+}
+
+TEST_CASE_METHOD(RoleService, "an instance's expired credentials are not fetched for each request",
+                 "[http_sinks]") {
+  Select(Source::kInstance);
+  AwsSession session({});
+  for (int i = 0; i < 3; ++i) CHECK(session.Get(expires + absl::Seconds(i)).ok());
+  CHECK(issued == 1);
+}
+
+TEST_CASE_METHOD(RoleService, "rotated keys take effect, and missing keys never select a role",
+                 "[http_sinks]") {
+  Select(Source::kContainer);
+  AwsSession session({});
+  for (const std::string key : {"old", "new"}) {
+    test::WriteFileText(directory / "keys",
+                        "[default]\naws_secret_access_key=s\naws_access_key_id=" + key);
+    CHECK(session.Get(now)->credentials.access_key_id == key);
+    test::WriteFileText(directory / "keys", "");
+    CHECK_THAT(session.Get(now).status().ToString(), Catch::Contains("no longer has credentials"));
+  }
+  CHECK(issued == 0);
 }
 
 TEST_CASE_METHOD(RoleService, "the S3 store fetches new credentials when its token is rejected",
                  "[http_sinks]") {
-  Select(AwsRole::Kind::kContainer);
+  Select(Source::kContainer);
   const test::MockServer bucket([](Request request) {
     return request.headers["authorization"].find("Credential=key2/") == std::string::npos
-               ? Response{400, "<Code>ExpiredToken</Code>"}
+               ? Response{400, "<Error><Code>ExpiredToken</Code></Error>"}
                : Response{200, request.headers["x-amz-security-token"]};
   });
   CHECK((*S3Store({.bucket = "b", .endpoint = bucket.url()}))->Get("points/1", 9).value_or("") ==
         "t");
 }
 
-// FindAwsRole sends no request.
-TEST_CASE_METHOD(RoleService, "only the environment selects a role", "[http_sinks]") {
-  REQUIRE_FALSE(FindAwsRole("r")->has_value());
-  CHECK_THAT(AwsCredentialSource("", "", "r").Get(now).status().ToString(),
-             Catch::Contains("AWS_EC2_METADATA_DISABLED=false"));
+// ChooseAwsIdentity sends no request.
+TEST_CASE_METHOD(RoleService, "only a setting selects a metadata service", "[http_sinks]") {
+  const auto choose = [] { return ChooseAwsIdentity({}, *AwsConfig::Load("", "")); };
+  REQUIRE_THAT(choose().status().ToString(), Catch::Contains("AWS_EC2_METADATA_DISABLED=false"));
   setenv("AWS_EC2_METADATA_DISABLED", "false", 1);
-  CHECK(FindAwsRole("r")->value().url == "http://169.254.169.254");
+  CHECK(choose()->location == "http://169.254.169.254");
   for (const char* const url :
        {"http://example.invalid/", "http://127.0.0.1.invalid/", "http://localhost:80@a.invalid/"}) {
     setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", url, 1);
-    CHECK(absl::IsUnauthenticated(FindAwsRole("r").status()));
+    CHECK(absl::IsUnauthenticated(choose().status()));
   }
   setenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "/v2/x", 1);
-  CHECK(FindAwsRole("r")->value().url == "http://169.254.170.2/v2/x");
-  setenv("AWS_WEB_IDENTITY_TOKEN_FILE", "token", 1);
-  CHECK(FindAwsRole("r")->value().url == "https://sts.r.amazonaws.com");
+  CHECK(choose()->location == "http://169.254.170.2/v2/x");
 }
 
 TEST_CASE("request signatures match the examples in the AWS documentation", "[http_sinks]") {
@@ -167,32 +194,26 @@ TEST_CASE("S3 object names are URL-encoded as AWS requires", "[http_sinks]") {
   CHECK(EncodeAwsPath("/a b/date=1/~x+\xC3\xA4%.gz") == "/a%20b/date%3D1/~x%2B%C3%A4%25.gz");
 }
 
-TEST_CASE("AWS credentials are read from the environment or from the credentials file",
-          "[http_sinks]") {
-  const NoAwsEnvironment nothing;
-  const test::TempDir directory;
-  const std::string file = directory / "credentials";
+TEST_CASE_METHOD(RoleService, "the options credentials_file and profile outrank the environment",
+                 "[http_sinks]") {
+  Select(Source::kContainer);
+  const std::string file = directory / "keys";
   test::WriteFileText(file,
-                      "[default]\naws_access_key_id = a\naws_secret_access_key=b=\n\n"
+                      "\xef\xbb\xbf[default]\naws_access_key_id = a\naws_secret_access_key=b=\n\n"
                       "[other]\r\naws_access_key_id=c\r\naws_secret_access_key=d\r\n"
-                      "aws_session_token=e\r\n[half]\naws_access_key_id=f\n");
-  CHECK(FindAwsCredentials(file, "")->secret_access_key == "b=");
-  CHECK(FindAwsCredentials(file, "other")->session_token == "e");
-  setenv("AWS_PROFILE", "other", 1);
-  setenv("AWS_SHARED_CREDENTIALS_FILE", file.c_str(), 1);
-  CHECK(FindAwsCredentials("", "")->access_key_id == "c");
+                      "aws_session_token=e\r\n[empty]\n");
   setenv("AWS_ACCESS_KEY_ID", "g", 1);
-  CHECK(FindAwsCredentials("", "")->access_key_id == "c");  // a key ID without a secret is ignored
   setenv("AWS_SECRET_ACCESS_KEY", "h", 1);
-  CHECK(FindAwsCredentials("", "")->access_key_id == "g");
-  CHECK(FindAwsCredentials(file, "")->access_key_id == "c");
-  CHECK(FindAwsCredentials("", "default")->access_key_id == "a");  // an explicit profile wins
-  const absl::Status half = FindAwsCredentials(file, "half").status();
-  CHECK(absl::IsUnauthenticated(half));
-  CHECK_THAT(std::string(half.message()), Catch::Contains(file + " has no profile [half]"));
-  CHECK_THAT(std::string(FindAwsCredentials(directory / "none", "").status().message()),
-             Catch::Contains("none"));
-  const NoAwsEnvironment again;
+  const auto get = [this](S3SinkOptions options) {
+    return AwsSession(std::move(options)).Get(now);
+  };
+  CHECK(get({})->credentials.access_key_id == "g");
+  CHECK(get({.credentials_file = file})->credentials == AwsCredentials{"a", "b="});
+  CHECK(get({.profile = "other"})->credentials == AwsCredentials{"c", "d", "e"});
+  CHECK_THAT(get({.profile = "empty"}).status().ToString(),
+             Catch::Contains("\"empty\" has no credentials in " + file));
+  CHECK_THAT(get({.credentials_file = directory / "none"}).status().ToString(),
+             Catch::Contains("none (not found)"));
 }
 
 }  // namespace eventlog::internal

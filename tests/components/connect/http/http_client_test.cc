@@ -46,9 +46,9 @@ TEST_CASE("HttpClient uses the proxy from the environment only on request", "[ht
   setenv("http_proxy", proxy.url().c_str(), 1);
   const HttpCall call = {"GET", server.url() + "/a"};
   CHECK(HttpClient({}).Send(call)->body == "itself");
-  CHECK(HttpClient({}, {.from_environment = true}).Send(call)->body == "for " + call.url);
+  CHECK(HttpClient({.uses_environment_proxy = true}).Send(call)->body == "for " + call.url);
   setenv("NO_PROXY", "127.0.0.1", 1);
-  CHECK(HttpClient({}, {.from_environment = true}).Send(call)->body == "itself");
+  CHECK(HttpClient({.uses_environment_proxy = true}).Send(call)->body == "itself");
   for (const char* const name : {"http_proxy", "NO_PROXY"}) unsetenv(name);
 }
 

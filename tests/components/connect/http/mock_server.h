@@ -29,7 +29,8 @@ class MockServer {
   struct Response {
     int status = 200;
     std::string body = {};
-    std::string headers = {};  // each ends with "\r\n"
+    std::string headers = {};       // each ends with "\r\n"
+    std::size_t missing_bytes = 0;  // of the body, which are announced but never sent
   };
   // Runs on the server's thread. Returning nullopt drops the connection.
   using Handler = std::function<std::optional<Response>(const Request& request)>;
@@ -70,7 +71,8 @@ class MockServer {
         const auto response = handler_(*request);
         if (!response.has_value()) break;
         const std::string text = "HTTP/1.1 " + std::to_string(response->status) +
-                                 " -\r\nContent-Length: " + std::to_string(response->body.size()) +
+                                 " -\r\nContent-Length: " +
+                                 std::to_string(response->body.size() + response->missing_bytes) +
                                  "\r\n" + response->headers + "\r\n" + response->body;
         if (send(client, text.data(), text.size(), MSG_NOSIGNAL) < 0) break;
       }

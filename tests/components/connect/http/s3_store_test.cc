@@ -44,6 +44,32 @@ TEST_CASE("the S3 store retries a conflict, throttling and a lost connection", "
   CHECK(scripted.store->PutIfAbsent("points/1", "bytes").ok());
 }
 
+TEST_CASE("the S3 store retries the errors that the AWS SDKs retry", "[s3]") {
+  const auto* const code = GENERATE("Throttling", "RequestTimeout", "RequestLimitExceeded");
+  ScriptedStore scripted({S3Error(400, code), S3Error(403, code), MockServer::Response()});
+  CHECK(scripted.store->PutIfAbsent("points/1", "bytes").ok());
+}
+
+TEST_CASE("the S3 store signs with the server's time if its own is rejected", "[s3]") {
+  const TempDir directory;
+  WriteFileText(directory / "keys", "[p]\naws_access_key_id=a\naws_secret_access_key=b\n");
+  std::atomic<int> requests = 0;
+  const MockServer server([&requests](const MockServer::Request& request) {
+    ++requests;
+    if (request.headers.at("x-amz-date").starts_with("20200102T03")) return MockServer::Response();
+    MockServer::Response skewed = S3Error(403, "RequestTimeTooSkewed");
+    skewed.headers = "Date: Thu, 02 Jan 2020 03:04:05 GMT\r\n";
+    return skewed;
+  });
+  const auto store = *S3Store({.bucket = "b",
+                               .endpoint = server.url(),
+                               .credentials_file = directory / "keys",
+                               .profile = "p"});
+  CHECK(store->PutIfAbsent("points/1", "bytes").ok());
+  CHECK(store->PutIfAbsent("points/2", "bytes").ok());
+  CHECK(requests == 3);
+}
+
 TEST_CASE("the S3 store tells missing objects and full or unsuitable servers apart", "[s3]") {
   const auto put = [](const MockServer::Response& response) {
     return ScriptedStore({response}).store->PutIfAbsent("points/1", "bytes");
@@ -73,10 +99,12 @@ TEST_CASE("the S3 store follows short pages, and never takes garbage for an empt
            "<IsTruncated>true</IsTruncated><NextContinuationToken>x/&amp;</NextContinuationToken>"),
        page("<Contents><Key>a&amp;b/points/</Key></Contents>"
             "<Contents><Key>a&amp;b/points/2</Key><Size>7</Size></Contents>"),
-       {{200, "<html>Log in"}}});
+       {{200, "<html>Log in"}},
+       {{200, "<ListBucketResult><Contents><Key>a&amp;b/points/3</Key></Contents>"}}});
   const auto listed = *scripted.store->ListWithSizes("points", "points/1", 5);
   REQUIRE(listed.size() == 1);
   CHECK(std::tie(listed[0].name, listed[0].bytes) == std::tuple("points/2", 7));
+  CHECK(absl::IsUnavailable(scripted.store->List("points", "", 5).status()));
   CHECK(absl::IsUnavailable(scripted.store->List("points", "", 5).status()));
   CHECK_THAT(scripted.targets[0], Catch::EndsWith("&start-after=a%26b%2Fpoints%2F1"));
   CHECK_THAT(scripted.targets[1], Catch::Contains("?continuation-token=x%2F%26&"));
@@ -103,8 +131,10 @@ TEST_CASE("the S3 store signs its content type, and reaches a virtual host throu
   CHECK(seen.target ==
         (virtual_host ? "http://b.s3.invalid:9000/points/1" : "http://s3.invalid:9000/b/points/1"));
   CHECK(seen.headers["host"] == (virtual_host ? "b.s3.invalid:9000" : "s3.invalid:9000"));
+  CHECK(seen.headers["content-md5"] == "SzpiGLs+OnMD6KFxpg/Pkg==");
   CHECK(seen.headers["content-type"] == "application/octet-stream");
-  CHECK_THAT(seen.headers["authorization"], Catch::Contains("SignedHeaders=content-type;"));
+  CHECK_THAT(seen.headers["authorization"],
+             Catch::Contains("SignedHeaders=content-md5;content-type;"));
 }
 
 }  // namespace

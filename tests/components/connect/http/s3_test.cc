@@ -106,7 +106,7 @@ class MockBucket {
   int lost_responses = 0;  // number of PUTs that succeed without a response
 
  private:
-  static constexpr const char* kChecksum = "x-amz-checksum-sha256";
+  static constexpr const char* kChecksum = "content-md5";
 
   MockServer::Response Get(const std::string& name) {
     if (!allows_reading) return {403, Error("AccessDenied", "no")};
@@ -148,7 +148,7 @@ class MockBucket {
                                      .body = request.body};
     if (request.headers.contains(kChecksum)) {
       expected.headers["content-type"] = "application/octet-stream";
-      expected.headers[kChecksum] = absl::Base64Escape(internal::Sha256(request.body));
+      expected.headers[kChecksum] = absl::Base64Escape(internal::Md5(request.body));
     }
     const auto headers = internal::SignAwsRequest(expected, credentials_, "us-east-1", time);
     return headers.back() == "authorization: " + request.headers.at("authorization");
@@ -164,6 +164,7 @@ struct Credentials {
     setenv("AWS_ACCESS_KEY_ID", "id", 1);
     setenv("AWS_SECRET_ACCESS_KEY", "hidden", 1);
     unsetenv("AWS_SESSION_TOKEN");
+    setenv("AWS_REGION", "us-east-1", 1);
   }
 };
 
@@ -520,14 +521,13 @@ TEST_CASE("the S3 sink recognizes its records in an existing object whose JSON i
 TEST_CASE("invalid S3 sink options are rejected", "[http_sinks]") {
   Log log = *Log::Open({.memory = true});
   const auto status = Connector::Start(log,
-                                       S3Sink({.region = "",
-                                               .endpoint = "127.0.0.1:9000",
+                                       S3Sink({.endpoint = "127.0.0.1:9000",
                                                .object_bytes = 1,
                                                .object_age = absl::ZeroDuration()}),
                                        {.name = "archive", .topics = {"clicks"}})
                           .status();
   CHECK(ReasonOf(status) == ErrorReason::kInvalidOption);
-  for (const std::string what : {"bucket", "region", "endpoint", "object_bytes", "object_age"}) {
+  for (const std::string what : {"bucket", "endpoint", "object_bytes", "object_age"}) {
     CHECK_THAT(std::string(status.message()), Contains(what));
   }
 }

@@ -22,7 +22,7 @@ struct WebhookWorld {
     for (const std::string& value : values) REQUIRE(orders.Append({.value = value}).ok());
   }
   Connector Start(WebhookSinkOptions options = {}) {
-    options.url = server.url() + "/hooks?token=secret";
+    if (options.url.empty()) options.url = server.url() + "/hooks?token=secret";
     return Connector::Start(log, WebhookSink(options),
                             {.name = "hook", .topics = {"orders"}, .dead_letter_topic = "dead"})
         .value();
@@ -118,11 +118,81 @@ TEST_CASE("a rejected webhook is a dead letter, and a redirect is retried", "[we
   world.Append({"200", "422", "400", "202", "302", "200"});
   Connector hook = world.Start({});
   const std::string error = hook.CatchUp(absl::Milliseconds(1)).ToString();
-  CHECK_THAT(error, Catch::Contains("/hooks returned HTTP 302") && !Catch::Contains("secret"));
+  CHECK_THAT(error, Catch::Contains(world.server.url() + " returned HTTP 302"));
   CHECK(world.Requests().size() == 5);
   CHECK(ReadTopic(&world.log, "dead") == std::vector<std::string>{"422", "400"});
   CHECK(hook.Describe().records == 2);
   CHECK(hook.Describe().lag == 2);
+}
+
+TEST_CASE("the status line decides a webhook's delivery, whatever follows it", "[webhook]") {
+  WebhookWorld world;
+  world.respond = [](const std::string& body) -> MockServer::Response {
+    if (body == "huge") return {.body = std::string(4 << 20, 'x')};
+    return {.status = body == "rejected" ? 400 : 200, .body = "work", .missing_bytes = 1};
+  };
+  world.Append({"unfinished", "huge", "rejected", "last"});
+  REQUIRE(world.Start({.timeout = absl::Hours(1)}).CatchUp(absl::Seconds(1)) == absl::OkStatus());
+  CHECK(world.Requests().size() == 4);
+  CHECK(ReadTopic(&world.log, "dead") == std::vector<std::string>{"rejected"});
+}
+
+TEST_CASE("a proxy's acceptance of a tunnel is not a webhook's delivery", "[webhook]") {
+  WebhookWorld world;
+  world.respond = [](const std::string&) { return MockServer::Response{.body = "not TLS at all"}; };
+  world.Append({"a"});
+  Connector hook = world.Start({.url = "https://shipping.invalid",
+                                .proxy = world.server.url(),
+                                .timeout = absl::Seconds(1)});
+  CHECK_FALSE(hook.CatchUp(absl::Milliseconds(1)).ok());
+  CHECK(world.Requests().at(0).method == "CONNECT");
+  CHECK(hook.Describe().records == 0);
+}
+
+TEST_CASE("after HTTP 410 a webhook sink sends nothing until it is restarted", "[webhook]") {
+  WebhookWorld world;
+  world.respond = [&](const std::string&) {
+    return MockServer::Response{world.requests.size() == 2 ? 410 : 200};
+  };
+  world.Append({"a", "b", "c"});
+  CHECK_THAT(world.Start().CatchUp(absl::Hours(1)).ToString(), Catch::Contains("410 (Gone)"));
+  CHECK(world.Requests().size() == 2);
+  REQUIRE(world.Start().CatchUp(absl::Hours(1)) == absl::OkStatus());
+  CHECK(world.Requests().at(2).body == "b");
+}
+
+TEST_CASE("a webhook's URL and headers are sent, but never shown", "[webhook]") {
+  WebhookWorld world;
+  const TempDir directory;
+  WriteFileText(directory / "headers", "\xef\xbb\xbfX-Key: secret1\r\n\r\nuser-agent: shop\r\n");
+  world.respond = [](const std::string& body) {
+    return MockServer::Response{std::stoi(body), "no route /t@x/secret2?k=secret+3 for secret1"};
+  };
+  world.Append({"400", "404"});
+  const std::string host = world.server.url().substr(7);
+  Connector hook = world.Start({.url = "HTTP://me:secret4@" + host + "/t@x/secret2?k=secret%2B3#a",
+                                .headers_file = directory / "headers"});
+  CHECK_THAT(hook.CatchUp(absl::Milliseconds(1)).ToString(),
+             Catch::Contains("http://" + host + " returned HTTP 404: no route") &&
+                 !Catch::Contains("secret"));
+  auto request = world.Requests().at(0);
+  CHECK(request.target == "/t@x/secret2?k=secret%2B3");
+  CHECK(request.headers["authorization"] == "Basic bWU6c2VjcmV0NA==");
+  CHECK(request.headers["x-key"] == "secret1");
+  CHECK(request.headers["user-agent"] == "shop");
+}
+
+TEST_CASE("a webhook sink rejects a header that would corrupt its request", "[webhook]") {
+  WebhookWorld world;
+  const TempDir directory;
+  const auto* const header =
+      GENERATE("hunter2", "A: hunter2\rB: c", "A b: hunter2", "Content-Length: 1", "Webhook-Id: 1");
+  WriteFileText(directory / "headers", header);
+  world.Append({"a"});
+  CHECK_THAT(
+      world.Start({.headers_file = directory / "headers"}).CatchUp(absl::Seconds(1)).ToString(),
+      Catch::Contains(directory / "headers") && !Catch::Contains("hunter2"));
+  CHECK(world.Requests().empty());
 }
 
 TEST_CASE("a webhook sink names a malformed secret without showing it", "[webhook]") {
