@@ -51,7 +51,10 @@ class Shop:
 def ship(address: str, stop: Event) -> None:
     """Copies the orders in transactions. After an error, it starts again at the committed offsets."""
     common = {"bootstrap.servers": address, "reconnect.backoff.max.ms": 100, "log_level": 0}
+    # After a new bootstrap, librdkafka 2.17 sends a transaction's offsets to a connection that it has discarded.
+    common["metadata.recovery.strategy"] = "none"
     group = {"group.id": "shipping", "group.instance.id": "only", "auto.offset.reset": "earliest"}
+    group["heartbeat.interval.ms"] = "200"
     while not stop.is_set():
         producer = kafka.Producer(common | {"transactional.id": "shipping", "linger.ms": 0})
         consumer = None

@@ -142,19 +142,27 @@ class ShareGroup(History):
         lags = [each["Lag"] for topic in group["Topics"] for each in topic["Partitions"]]
         self.note("offsets", errors_in(group), lags if self.has_offset else None)
 
+    def has_stale_state(self):
+        """Listed: Kafka can keep the state of released records after a reset or a deletion."""
+        return self.has_released and not any(member.is_joined for member in self.members)
+
     def alter_offsets(self):
-        if self.has_released and not any(member.is_joined for member in self.members):
-            return  # Listed: Kafka can keep the earlier state of released records.
+        if self.has_stale_state():
+            return
         offset = self.random.randint(0, self.end)
         topics = [{"TopicName": self.topic, "Partitions": [{"PartitionIndex": 0, "StartOffset": offset}]}]
         self.note("alter", offset, errors_in(self.call("AlterShareGroupOffsets", 0, GroupId=self.group, Topics=topics)))
 
     def delete_offsets(self):
+        if self.has_stale_state():
+            return
         response = self.call("DeleteShareGroupOffsets", 0, GroupId=self.group, Topics=[{"TopicName": self.topic}])
         self.has_offset &= bool(errors_in(response))
         self.note("delete offsets", self.deletion_errors(response))
         self.may_be_gone |= not errors_in(response)
 
     def delete_group(self):
+        if self.has_stale_state():
+            return
         self.has_offset = False
         super().delete_group()
