@@ -3,7 +3,7 @@
 
     ./dev build && ./dev setup servers && benchmarks/connect/compare.py
 
-`outbox` reads a PostgreSQL outbox, and `changes` captures the changes of a MariaDB table. Each run starts with new
+`outbox` reads a PostgreSQL outbox, and the others capture the changes of a table. Each run starts with new
 servers and an empty database. The connector has run before, and was stopped while the events were added.
 """
 
@@ -22,10 +22,10 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from databases import Database, MariaDb, Postgres
+from databases import Database, MariaDb, Mysql, Postgres
 from sides import HERE, LIBRARIES, Debezium, Eventlog, Side
 
-DATABASES = {"outbox": Postgres, "changes": MariaDb}
+DATABASES = {"outbox": Postgres, "mariadb": MariaDb, "mysql": Mysql}
 SIDES = {"eventlog": Eventlog, "Debezium": Debezium}
 
 Figures = dict[str, float]
@@ -134,7 +134,7 @@ def get_libraries() -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("workloads", nargs="*", default=list(DATABASES), metavar="outbox|changes")
+    parser.add_argument("workloads", nargs="*", default=list(DATABASES), metavar="outbox|mariadb|mysql")
     parser.add_argument("--runs", type=int, default=3)
     parser.add_argument("--events", type=int, default=500_000, help="events in the backlog")
     parser.add_argument("--steady", type=int, default=1_000, help="events added one by one, 10 ms apart")

@@ -8,6 +8,7 @@ from pathlib import Path
 from processes import Process, free_port
 
 POSTGRES = "/usr/lib/postgresql/15/bin"
+MYSQL = Path.home() / ".cache/eventlog/mysql-8.4/bin/mysqld"
 AS_POSTGRES = ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"]  # it refuses to run as root
 
 
@@ -118,19 +119,20 @@ class MariaDb(Database):
 
     topics = {"eventlog": "shop.orders", "Debezium": "shop.shop.orders"}
     converter = "org.apache.kafka.connect.json.JsonConverter"
+    connector_class = "io.debezium.connector.mariadb.MariaDbConnector"
+    program: tuple[str, ...] = ("mariadbd", "--no-defaults")
+    installer: tuple[str, ...] = ("mariadb-install-db", "--no-defaults", "--skip-test-db")
 
     def __init__(self, folder: Path) -> None:
         super().__init__(folder)
-        self.data = folder / "mariadb"
-        command = ["mariadb-install-db", "--no-defaults", f"--datadir={self.data}", "--user=root", "--skip-test-db"]
-        settings = ["--auth-root-authentication-method=normal", "--skip-name-resolve"]
-        subprocess.run([*command, *settings], check=True, stdout=subprocess.DEVNULL)
+        self.data = folder / "database"
+        subprocess.run([*self.installer, f"--datadir={self.data}", "--user=root"], check=True, capture_output=True)
 
     def start(self) -> None:
-        command = ["mariadbd", "--no-defaults", "--user=root", f"--datadir={self.data}", f"--socket={self.data}/socket"]
+        command = [*self.program, "--user=root", f"--datadir={self.data}", f"--socket={self.data}/socket"]
         network = ["--bind-address=127.0.0.1", f"--port={self.port}", "--skip-name-resolve"]
         binlog = ["--server-id=1", "--log-bin=binlog", "--binlog-format=ROW", "--binlog-row-metadata=FULL"]
-        self.server = Process(self.folder / "mariadb.log", [*command, *network, *binlog])
+        self.server = Process(self.folder / "database.log", [*command, *network, *binlog])
         self.server.await_port(self.port)
 
     def stop(self) -> None:
@@ -144,23 +146,34 @@ class MariaDb(Database):
 
     def connector(self, kafka_port: int) -> dict[str, object]:
         return {
-            "connector.class": "io.debezium.connector.mariadb.MariaDbConnector",
+            "connector.class": self.connector_class,
             "database.user": "reader",
             "database.password": "secret",
             "database.server.id": 2,
             "database.include.list": "shop",
             "schema.history.internal.kafka.bootstrap.servers": f"127.0.0.1:{kafka_port}",
             "schema.history.internal.kafka.topic": "schemas",
+            # Larger batches and a shorter pause than the defaults.
+            "max.batch.size": 16_384,
+            "max.queue.size": 65_536,
+            "poll.interval.ms": 10,
         }
 
     def execute(self, statements: str) -> None:
-        command = ["mariadb", "--no-defaults", "-h127.0.0.1", f"-P{self.port}", "-uroot", "--delimiter=//"]
+        command = ["mariadb", "--no-defaults", f"--socket={self.data}/socket", "-uroot", "--delimiter=//"]
         subprocess.run(command, input=statements, text=True, check=True)
 
     def create(self, reader: str) -> None:
         self.execute("""
             CREATE DATABASE shop //
             CREATE TABLE shop.orders(id INT AUTO_INCREMENT PRIMARY KEY, at BIGINT, note TEXT) //
+            CREATE PROCEDURE shop.place(count INT, pause DOUBLE)
+              WHILE count > 0 DO
+                INSERT INTO shop.orders(at, note)
+                  VALUES (FLOOR(UNIX_TIMESTAMP(SYSDATE(6)) * 1000000), REPEAT('x', 170));
+                IF pause > 0 THEN DO SLEEP(pause); END IF;
+                SET count = count - 1;
+              END WHILE //
             CREATE USER reader IDENTIFIED BY 'secret' //
             GRANT ALL ON *.* TO reader //""")
 
@@ -168,10 +181,10 @@ class MariaDb(Database):
         sync = 1 if pause_s else 0
         self.execute(f"""
             SET GLOBAL sync_binlog = {sync}, GLOBAL innodb_flush_log_at_trx_commit = {sync} //
-            BEGIN NOT ATOMIC
-              FOR i IN 1..{count} DO
-                INSERT INTO shop.orders(at, note)
-                  VALUES (FLOOR(UNIX_TIMESTAMP(SYSDATE(6)) * 1000000), REPEAT('x', 170));
-                DO SLEEP({pause_s});
-              END FOR;
-            END //""")
+            CALL shop.place({count}, {pause_s}) //""")
+
+
+class Mysql(MariaDb):
+    connector_class = "io.debezium.connector.mysql.MySqlConnector"
+    program = (str(MYSQL), "--no-defaults", "--mysqlx=0", "--gtid-mode=ON", "--enforce-gtid-consistency=ON")
+    installer = (str(MYSQL), "--no-defaults", "--initialize-insecure")

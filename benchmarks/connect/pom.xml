@@ -34,5 +34,10 @@
       <artifactId>debezium-connector-mariadb</artifactId>
       <version>${debezium}</version>
     </dependency>
+    <dependency>
+      <groupId>io.debezium</groupId>
+      <artifactId>debezium-connector-mysql</artifactId>
+      <version>${debezium}</version>
+    </dependency>
   </dependencies>
 </project>

@@ -1,4 +1,4 @@
-// Change data capture (CDC) from MariaDB tables. Link eventlog::mysql.
+// Change data capture (CDC) from MySQL and MariaDB tables. Link eventlog::mysql.
 #pragma once
 
 #include <cstdint>
@@ -21,8 +21,9 @@ struct MysqlSourceOptions {
   std::string user = {};
   // A file whose only line is the user's password. Default: no password.
   std::string password_file = {};
-  // With a `ca_file` the connection is encrypted, and the server must have a certificate for `host`
-  // from that CA. The other two fields are for a user that requires a client certificate.
+  // With a `ca_file` the server must use TLS, with a certificate for `host` from that CA. Without
+  // one, TLS is used if the server offers it. The other two fields are for a user that requires a
+  // client certificate.
   TlsOptions tls = {};
   // The tables to capture, as "database.table", where `*` matches any characters. At least one.
   std::vector<std::string> tables = {};
@@ -40,6 +41,11 @@ struct MysqlSourceOptions {
   // Transactions to skip, such as "0-1-7", because the binlog does not contain their changes as
   // rows. The error of a blocked connector lists their IDs. Default: none.
   std::vector<std::string> skip_transactions = {};
+  // Accepts tables whose rows a foreign key action changes, such as ON DELETE CASCADE, although the
+  // binlog lacks those changes. Otherwise a new connector fails, and an existing one warns.
+  bool allow_cascades = false;
+  // Never uses TLS. For a server whose certificate the client library rejects.
+  bool insecure_plaintext = false;
 };
 
 // Returns a source that reads the binlog like a replica: each committed change exactly once, in
@@ -48,6 +54,7 @@ struct MysqlSourceOptions {
 //
 // A record's key is the primary key as a JSON object. Its value is the new row, or null for a
 // deleted row. Headers: `op` (c, u, d, or r for a snapshot row), `gtid`, and `before`, the old row.
+// TRUNCATE and DROP TABLE give a record whose `op` is t, and whose key and value are "{}".
 //
 // If the server has purged binlogs that were not read yet, or was restored from a backup, the
 // connector reports an error and waits. A connector with a new name starts over.

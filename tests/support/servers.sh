@@ -49,7 +49,19 @@ setup_seaweedfs() {
   quietly micromamba create -y -p "$folder" -c conda-forge seaweedfs=4.18
 }
 
+# Installs both supported series of MySQL from conda-forge, because Debian has only MariaDB.
+setup_mysql() {
+  local version folder
+  for version in 8.4 9; do
+    folder=$HOME/.cache/eventlog/mysql-$version
+    [ ! -x "$folder/bin/mysqld" ] && command -v micromamba >/dev/null || continue
+    echo "dev: downloading MySQL $version"
+    quietly micromamba create -y -p "$folder" -c conda-forge {mysql-server,mysql-client}=$version
+  done
+}
+
 setup_elasticsearch
 setup_kafka
 setup_mosquitto
+setup_mysql
 setup_seaweedfs

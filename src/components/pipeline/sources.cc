@@ -97,6 +97,8 @@ Plan ReadMysql(const std::string& url, Settings* settings) {
   settings->Read("topic_prefix", &options.topic_prefix);
   settings->Read("snapshot", &options.snapshot);
   settings->Read("skip_transactions", &options.skip_transactions);
+  settings->Read("allow_cascades", &options.allow_cascades);
+  settings->Read("insecure_plaintext", &options.insecure_plaintext);
   ReadTls(settings, &options.tls);
   if (options.tables.empty() && !database.empty()) options.tables = {"*"};
   for (std::string& table : options.tables) {

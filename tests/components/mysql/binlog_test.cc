@@ -17,20 +17,21 @@ namespace {
 std::string TransactionOf(const std::string& error) {
   std::smatch found;
   INFO(error);
-  REQUIRE(std::regex_search(error, found, std::regex("skip_transactions = \\[\"([-0-9]+)\"")));
+  REQUIRE(std::regex_search(error, found, std::regex("skip_transactions = \\[\"([^\"]+)\"")));
   return found[1];
 }
 
 }  // namespace
 
-TEST_CASE("the MariaDB source rejects a server whose binlog filters exclude the captured tables") {
+TEST_CASE("the MySQL source rejects a server whose binlog filters exclude the captured tables") {
+  FOR_EACH_FLAVOR();
   Log log = *Log::Open({.memory = true});
-  const auto refuses = [&](const MariaDbServer& server, const std::string& table,
+  const auto refuses = [&](const SqlServer& server, const std::string& table,
                            const std::string& words) {
     AwaitError(StartSource(log, server.options({table}), table), words);
   };
   {
-    const MariaDbServer server({"--binlog-ignore-db=shop", "--binlog-ignore-db=other"});
+    const SqlServer server(flavor, {"--binlog-ignore-db=shop", "--binlog-ignore-db=other"});
     refuses(server, "shop.*",
             "binlog_ignore_db keeps the changes of database shop out of the binlog");
     server.RunSql("CREATE TABLE orders(id INT PRIMARY KEY); CREATE DATABASE stock");
@@ -39,13 +40,14 @@ TEST_CASE("the MariaDB source rejects a server whose binlog filters exclude the 
     Connector connector = StartSource(log, server.options({"stock.*", "*.parts"}));
     CatchUp(connector);
   }
-  const MariaDbServer server({"--binlog-do-db=stock"});
+  const SqlServer server(flavor, {"--binlog-do-db=stock"});
   refuses(server, "shop.orders",
           "binlog_do_db keeps the changes of database shop out of the binlog");
 }
 
-TEST_CASE("the MariaDB source rejects a replica that does not log replicated changes") {
-  const MariaDbServer server;
+TEST_CASE("the MySQL source rejects a replica that does not log replicated changes") {
+  FOR_EACH_FLAVOR();
+  const SqlServer server(flavor, {"--log-slave-updates=OFF"});
   server.RunSql("CREATE TABLE orders(id INT PRIMARY KEY)");
   const std::unique_ptr<SourceTask> source = MysqlSource(server.options({"shop.orders"}));
   REQUIRE(source->Start("").ToString() == "OK");
@@ -53,24 +55,30 @@ TEST_CASE("the MariaDB source rejects a replica that does not log replicated cha
     read = {};
     REQUIRE(source->Poll(absl::Seconds(1), &read).ToString() == "OK");
   }
-  server.RunSql("SET GLOBAL gtid_slave_pos = '1-9-5'");  // simulates the first replicated change
+  // With MariaDB, this simulates the first replicated change. MySQL does not connect yet.
+  server.Execute(flavor.is_mariadb() ? "SET GLOBAL gtid_slave_pos = '1-9-5'"
+                                     : "CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1'");
+  const auto names_setting = Catch::Contains(flavor.is_mariadb() ? "needs log_slave_updates=ON"
+                                                                 : "needs log_replica_updates=ON");
   SourceRecords read;
-  CHECK_THAT(source->Poll(absl::Seconds(1), &read).ToString(),
-             Catch::Contains("needs log_slave_updates=ON"));
+  CHECK_THAT(source->Poll(absl::Seconds(1), &read).ToString(), names_setting);
   source->Stop();
 
   // The server has a primary, but does not connect to it.
-  server.RunSql(
-      "CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_USER = 'a'; START SLAVE SQL_THREAD");
-  CHECK_THAT(source->Start("").ToString(), Catch::Contains("needs log_slave_updates=ON"));
+  if (flavor.is_mariadb()) {
+    server.Execute(
+        "CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_USER = 'a'; START SLAVE SQL_THREAD");
+  }
+  CHECK_THAT(source->Start("").ToString(), names_setting);
   source->Stop();
-  server.RunSql("STOP SLAVE");
+  server.Execute(flavor.is_mariadb() ? "STOP SLAVE" : "RESET REPLICA ALL");
   CHECK(source->Start("").ToString() == "OK");
   source->Stop();
 }
 
 TEST_CASE("a statement-based binlog event is an error only if it changes a captured table") {
-  const MariaDbServer server;
+  FOR_EACH_FLAVOR();
+  const SqlServer server(flavor);
   server.RunSql(
       "CREATE TABLE orders(id INT PRIMARY KEY); CREATE DATABASE tools;"
       "CREATE TABLE tools.sums(id INT PRIMARY KEY)");
@@ -84,7 +92,9 @@ TEST_CASE("a statement-based binlog event is an error only if it changes a captu
               "REPLACE INTO tools.sums SELECT id + 1 FROM orders;"
               "/* nightly */ INSERT INTO `tools`.`sums` VALUES (2), (3);"
               "UPDATE tools.sums SET id = 5 WHERE id = 3;"
-              "SELECT seq FROM seq_10000_to_40000 INTO OUTFILE 'rows';"
+              "SELECT seq FROM " +
+              Numbers(30'000) +
+              " WHERE seq > 9 INTO OUTFILE 'rows';"
               "LOAD DATA INFILE 'rows' INTO TABLE tools.sums;"
               "USE tools; DELETE FROM sums; CREATE TABLE copy SELECT * FROM shop.orders") == "");
     server.RunSql("INSERT INTO orders VALUES (1)");
@@ -118,7 +128,8 @@ TEST_CASE("a statement-based binlog event is an error only if it changes a captu
 }
 
 TEST_CASE("a transaction reaches the log although the same poll then finds an error") {
-  const MariaDbServer server;
+  FOR_EACH_FLAVOR();
+  const SqlServer server(flavor);
   server.RunSql("CREATE TABLE orders(id INT PRIMARY KEY)");
   Log log = *Log::Open({.memory = true});
   {
@@ -127,24 +138,25 @@ TEST_CASE("a transaction reaches the log although the same poll then finds an er
   }
   // A poll continues after a transaction if the socket has more data. The server sends the long
   // statement while the source is converting the many rows.
-  server.RunSql(
-      "INSERT INTO orders SELECT seq FROM seq_1_to_5000; SET binlog_format = STATEMENT;"
-      "DELETE FROM orders WHERE id < LENGTH('" +
-      std::string(100'000, '.') + "')");
+  server.RunSql("INSERT INTO orders SELECT seq FROM " + Numbers(5000) +
+                "; SET binlog_format = STATEMENT;"
+                "DELETE FROM orders WHERE id < LENGTH('" +
+                std::string(100'000, '.') + "')");
   AwaitError(StartSource(log, server.options({"shop.orders"})), "contains an SQL statement");
   CHECK(Changes(log, "shop.orders").size() == 5000);
 }
 
-TEST_CASE("the MariaDB source reports a binlog incident and can skip past it") {
-  const MariaDbServer server(
-      {"--max-binlog-stmt-cache-size=4096", "--binlog-stmt-cache-size=4096"});
+TEST_CASE("the MySQL source reports a binlog incident and can skip past it") {
+  FOR_EACH_FLAVOR();
+  const SqlServer server(flavor,
+                         {"--max-binlog-stmt-cache-size=4096", "--binlog-stmt-cache-size=4096"});
   server.RunSql(
       "CREATE TABLE notes(text VARCHAR(1000)) ENGINE=MyISAM; INSERT INTO notes VALUES ('a')");
   Log log = *Log::Open({.memory = true});
   MysqlSourceOptions options = server.options({"shop.notes"});
   Connector connector = StartSource(log, options);
   CatchUp(connector);
-  CHECK_THAT(server.RunSql("INSERT INTO notes SELECT REPEAT('x', 900) FROM seq_1_to_100"),
+  CHECK_THAT(server.RunSql("INSERT INTO notes SELECT REPEAT('x', 900) FROM " + Numbers(100)),
              Catch::Contains("max_binlog_stmt_cache_size"));
   const std::string error =
       AwaitError(connector, "the server has made changes that are not in its binlog");

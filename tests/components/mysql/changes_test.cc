@@ -17,34 +17,6 @@
 namespace eventlog::test {
 namespace {
 
-constexpr char kTypes[] = R"(
-CREATE TABLE types(id BIGINT UNSIGNED PRIMARY KEY,
-  tiny TINYINT, small SMALLINT UNSIGNED, medium MEDIUMINT, normal INT ZEROFILL, big BIGINT,
-  amount DECIMAL(20, 9), whole DECIMAL(5, 0) ZEROFILL, share DECIMAL(4, 4), single FLOAT,
-  twice DOUBLE, fixed FLOAT(7, 2), bits BIT(10), year YEAR, day DATE, clock TIME(3),
-  moment DATETIME(1), instant TIMESTAMP(6) NULL, letters CHAR(10),
-  old VARCHAR(300) CHARACTER SET latin1,
-  japanese VARCHAR(20) CHARACTER SET sjis, wide VARCHAR(20) CHARACTER SET utf16,
-  modern VARCHAR(20) COLLATE utf8mb4_uca1400_ai_ci, essay TEXT, bytes BINARY(16),
-  some_bytes VARBINARY(20), lump MEDIUMBLOB, packed TEXT COMPRESSED,
-  packed_too VARCHAR(2000) COMPRESSED,
-  size ENUM('small', 'größer'), colours SET('red', 'green', 'blue'), document JSON, place POINT,
-  code UUID, address INET6, old_address INET4, sum INT AS (tiny + 1) VIRTUAL,
-  stored INT AS (tiny + 1) STORED, hidden INT INVISIBLE DEFAULT 5);
-INSERT INTO types(id) VALUES (0);
-INSERT INTO types VALUES (18446744073709551615,
-  -128, 65535, -8388608, 42, -9223372036854775808,
-  -1234567890.012345678, 7, 0.0512, 3.14159274, 1e-7, 12.5, b'1000000101', 2026,
-  '2026-12-21', '-01:02:03.45',
-  '2026-12-21 09:30:00.5', '2026-12-21 09:30:00.000001', 'a"b\\', 'é€', '日本', 'ü', '😀', 'two
-lines', 'ab', x'00ff', x'010203', REPEAT('ab', 500), REPEAT('xyz', 300),
-  'größer', 'red,blue', '{"a": 1}', POINT(1, 2),
-  'f47ac10b-58cc-4372-a567-0e02b2c3d400', '::ffff:1.2.3.4', '10.0.0.1', DEFAULT, DEFAULT);
-INSERT INTO types(id, year, day, clock, moment, instant, amount, letters, size, colours)
-  VALUES (1, 0, '0000-00-00', '838:59:59',
-  '0000-00-00 00:00:00', '0000-00-00 00:00:00', 0.5, '', '', '');
-)";
-
 // Reads all records by calling the source task directly. After every third poll, stops the task,
 // calls `interrupt` and restarts it.
 std::vector<Record> ReadAll(MysqlSourceOptions options, const std::function<void(int)>& interrupt) {
@@ -92,46 +64,9 @@ std::string Replay(const std::vector<Record>& records) {
 
 }  // namespace
 
-TEST_CASE("a column value has the same JSON in the snapshot and in the binlog") {
-  const MariaDbServer server({"--sql-mode="});
-  CHECK(server.RunSql(kTypes) == "");
-  // VECTOR exists since MariaDB 11.7.
-  const bool has_vectors = server.RunSql(
-                               "ALTER TABLE types ADD COLUMN meaning VECTOR(2);"
-                               "UPDATE types SET meaning = x'0000803f00000040'") == "";
-  Log log = *Log::Open({.memory = true});
-  Connector connector = StartSource(log, server.options({"shop.types", "shop.copy"}));
-  // There is no table `copy` yet.
-  AwaitError(connector, "table shop.copy does not exist");
-  server.RunSql("CREATE TABLE copy LIKE types");
-  CatchUp(connector);
-  CHECK(server.RunSql("INSERT INTO copy SELECT * FROM types") == "");
-  CatchUp(connector);
-  const auto first = Changes(log, "shop.types");
-  auto changed = Changes(log, "shop.copy");
-  REQUIRE(first.size() == 3);
-  REQUIRE(changed.size() == 3);
-  for (std::size_t i = 0; i < first.size(); ++i) CHECK(first[i].substr(1) == changed[i].substr(1));
-  for (const std::string part :
-       {R"({"id":18446744073709551615,"tiny":-128,"small":65535,"medium":-8388608,"normal":42,)"
-        R"("big":-9223372036854775808,"amount":-1234567890.012345678,"whole":7,"share":0.0512,)"
-        R"("single":3.1415927,"twice":1e-07,"fixed":12.5,"bits":517,"year":2026,)"
-        R"("day":"2026-12-21","clock":"-01:02:03.450","moment":"2026-12-21T09:30:00.5",)"
-        R"("instant":"2026-12-21T09:30:00.000001Z","letters":"a\"b\\","old":"é€",)"
-        R"("japanese":"日本","wide":"ü","modern":"😀","essay":"two\nlines",)"
-        R"("bytes":"YWIAAAAAAAAAAAAAAAAAAA==","some_bytes":"AP8=","lump":"AQID","packed":"abab)",
-        R"(bab","packed_too":"xyzx)",
-        R"(yz","size":"größer","colours":"red,blue","document":"{\"a\": 1}",)"
-        R"("place":"AAAAAAEBAAAAAAAAAAAA8D8AAAAAAAAAQA==",)"
-        R"("code":"f47ac10b-58cc-4372-a567-0e02b2c3d400","address":"::ffff:1.2.3.4",)"
-        R"("old_address":"10.0.0.1","sum":-127,"stored":-127,"hidden":5)"}) {
-    CHECK_THAT(changed[2], Catch::Contains(part));
-  }
-  if (has_vectors) CHECK_THAT(changed[2], Catch::Contains(R"("meaning":"AACAPwAAAEA=")"));
-}
-
-TEST_CASE("the MariaDB source writes a record for each row change") {
-  const MariaDbServer server;
+TEST_CASE("the MySQL source writes a record for each row change") {
+  FOR_EACH_FLAVOR();
+  const SqlServer server(flavor);
   Log log = *Log::Open({.memory = true});
   server.RunSql(
       "CREATE TABLE stock(id INT PRIMARY KEY, n INT); INSERT INTO stock VALUES (1, 0), (2, 0)");
@@ -175,12 +110,16 @@ TEST_CASE("the MariaDB source writes a record for each row change") {
         std::vector<std::string>{R"(u {"id":4} {"note":"new","id":4,"count":6})"});
 }
 
-TEST_CASE("an interrupted MariaDB source resumes with the next change") {
-  const MariaDbServer server;
+TEST_CASE("an interrupted MySQL source resumes with the next change") {
+  FOR_EACH_FLAVOR();
+  const SqlServer server(
+      flavor, {flavor.is_mariadb() ? "--log-bin-compress" : "--binlog-transaction-compression"});
   server.RunSql(
       "CREATE TABLE counters(id INT PRIMARY KEY, n INT, padding CHAR(200) DEFAULT 'x');"
       "CREATE TABLE more LIKE counters;"
-      "INSERT INTO counters(id, n) SELECT seq * 2, 0 FROM seq_1_to_1000;"
+      "INSERT INTO counters(id, n) SELECT seq * 2, 0 FROM " +
+      Numbers(1000) +
+      ";"
       "INSERT INTO more SELECT id + 10000, n, padding FROM counters");
   MysqlSourceOptions options = server.options({"shop.*"});
   options.max_write_bytes = 64 << 10;

@@ -12,8 +12,9 @@
 namespace eventlog::test {
 namespace {
 
-TEST_CASE("the MariaDB source delivers each change once, whenever it is disconnected") {
-  const MariaDbServer server;
+TEST_CASE("the MySQL source delivers each change once, whenever it is disconnected") {
+  FOR_EACH_FLAVOR();
+  const SqlServer server(flavor);
   REQUIRE(server
               .RunSql("CREATE DATABASE IF NOT EXISTS shop; CREATE TABLE shop.t(id INT PRIMARY KEY, "
                       "a TEXT CHARSET latin1, b TEXT CHARSET sjis, c ENUM('x') CHARSET latin2)")

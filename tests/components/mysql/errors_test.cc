@@ -9,9 +9,38 @@
 #include "support/catch.h"
 
 namespace eventlog::test {
+namespace {
 
-TEST_CASE("the MariaDB source retries until its password, privileges and settings are valid") {
-  const MariaDbServer server({"--binlog-format=MIXED", "--binlog-row-metadata=MINIMAL"});
+// The server keeps the binlogs as long as it believes that a replica is reading them.
+void PurgeTo(const SqlServer& server, const std::string& file) {
+  for (int i = 0; i < 100 && !server.RunSql("SHOW BINARY LOGS").starts_with(file); ++i) {
+    server.RunSql("PURGE BINARY LOGS TO '" + file + "'");
+    absl::SleepFor(absl::Milliseconds(50));
+  }
+  REQUIRE(server.RunSql("SHOW BINARY LOGS").starts_with(file));
+}
+
+}  // namespace
+
+TEST_CASE("the MySQL source continues after the binlogs that it has read are purged") {
+  FOR_EACH_FLAVOR();
+  const SqlServer server(flavor);
+  server.Execute("CREATE TABLE stock(id INT PRIMARY KEY)");
+  Log log = *Log::Open({.memory = true});
+  for (const std::string id : {"2", "3"}) {
+    Connector connector = StartSource(log, server.options({"shop.stock"}));
+    CatchUp(connector);
+    server.Execute("INSERT INTO stock VALUES (" + id + "); FLUSH BINARY LOGS");
+    CatchUp(connector);
+    REQUIRE(connector.Close().ok());
+    PurgeTo(server, "binlog.00000" + id);
+  }
+  CHECK(Changes(log, "shop.stock").size() == 2);
+}
+
+TEST_CASE("the MySQL source retries until its password, privileges and settings are valid") {
+  FOR_EACH_FLAVOR();
+  const SqlServer server(flavor, {"--binlog-format=MIXED", "--binlog-row-metadata=MINIMAL"});
   server.RunSql(
       "CREATE TABLE stock(id INT PRIMARY KEY); INSERT INTO stock VALUES (1);"
       "CREATE USER reader IDENTIFIED BY 'right-word'");
@@ -45,8 +74,9 @@ TEST_CASE("the MariaDB source retries until its password, privileges and setting
   CHECK(connector.Close().ok());
 }
 
-TEST_CASE("the MariaDB source stops at changes that are missing from the binlog") {
-  MariaDbServer server;
+TEST_CASE("the MySQL source stops at changes that are missing from the binlog") {
+  FOR_EACH_FLAVOR();
+  SqlServer server(flavor);
   server.RunSql("CREATE TABLE stock(id INT PRIMARY KEY, n INT)");
   Log log = *Log::Open({.memory = true});
   const auto fails_with = [&](const std::string& name, const std::string& statements,
@@ -66,6 +96,14 @@ TEST_CASE("the MariaDB source stops at changes that are missing from the binlog"
              "XA COMMIT 'a'",
              "an XA transaction");
 
+  Connector one_phase = StartSource(log, server.options({"shop.stock"}), "one-phase");
+  CatchUp(one_phase);
+  server.Execute(
+      "XA START 'b'; INSERT INTO stock VALUES (9, 9); XA END 'b'; XA COMMIT 'b' ONE PHASE");
+  CatchUp(one_phase);
+  CHECK(Changes(log, "shop.stock").back() == R"(c {"id":9} {"id":9,"n":9})");
+  REQUIRE(one_phase.Close().ok());
+
   // Binlogs that were purged before they were read.
   Connector(StartSource(log, server.options({"shop.stock"}), "purged"))
       .CatchUp(absl::Seconds(20))
@@ -73,17 +111,14 @@ TEST_CASE("the MariaDB source stops at changes that are missing from the binlog"
   server.RunSql(
       "INSERT INTO stock VALUES (3, 3); FLUSH BINARY LOGS; INSERT INTO stock VALUES (4, 4);"
       "FLUSH BINARY LOGS");
-  // The server keeps the binlogs as long as it believes that a replica is reading them.
-  for (int i = 0; i < 100 && !server.RunSql("SHOW BINARY LOGS").starts_with("binlog.000003"); ++i) {
-    server.RunSql("PURGE BINARY LOGS TO 'binlog.000003'");
-    absl::SleepFor(absl::Milliseconds(50));
-  }
+  PurgeTo(server, "binlog.000003");
   const Connector purged = StartSource(log, server.options({"shop.stock"}), "purged");
   AwaitError(purged, "the server has deleted binlogs that were not read yet");
 }
 
-TEST_CASE("the MariaDB source detects that the database was restored from a backup") {
-  MariaDbServer server;
+TEST_CASE("the MySQL source detects that the database was restored from a backup") {
+  FOR_EACH_FLAVOR();
+  SqlServer server(flavor);
   server.RunSql("CREATE TABLE stock(id INT PRIMARY KEY); INSERT INTO stock VALUES (1)");
   server.Save();
   Log log = *Log::Open({.memory = true});

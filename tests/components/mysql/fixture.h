@@ -1,4 +1,4 @@
-// Helpers for the tests of the MariaDB source.
+// Helpers for the tests of the MySQL source.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// Kills the source's process, MariaDB, or both at random times.
+// Kills the source's process, the server, or both at random times.
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -33,7 +33,7 @@ void Kill(pid_t child) {
   REQUIRE(waitpid(child, nullptr, 0) == child);
 }
 
-void Follow(const MariaDbServer& server, const std::string& directory) {
+void Follow(const SqlServer& server, const std::string& directory) {
   auto log = Log::Open({.directory = directory});
   if (!log.ok()) return;
   const auto source = Connector::Start(*log, MysqlSource(server.options({"shop.counters"})),
@@ -42,7 +42,7 @@ void Follow(const MariaDbServer& server, const std::string& directory) {
 }
 
 // Runs transactions that each increment two rows. Some are rolled back.
-void Count(const MariaDbServer& server, uint64_t seed) {
+void Count(const SqlServer& server, uint64_t seed) {
   std::mt19937_64 random(seed);
   for (;;) {
     const SqlSession session = server.Connect();
@@ -57,15 +57,17 @@ void Count(const MariaDbServer& server, uint64_t seed) {
   }
 }
 
-TEST_CASE("each committed MariaDB change reaches the log once and in order despite kills") {
+TEST_CASE("each committed row change reaches the log once and in order despite kills") {
+  FOR_EACH_FLAVOR();
   const uint64_t kills = FromEnvironment("EVENTLOG_KILLS", 10);
   const uint64_t seed = FromEnvironment("EVENTLOG_SEED", std::random_device()());
   INFO("EVENTLOG_SEED=" << seed);
   std::mt19937_64 random(seed);
-  MariaDbServer server;
+  SqlServer server(flavor);
   server.RunSql(
       "CREATE TABLE counters(id INT PRIMARY KEY, n INT, padding CHAR(250) DEFAULT 'x');"
-      "INSERT INTO counters(id, n) SELECT seq, 0 FROM seq_1_to_20000");
+      "INSERT INTO counters(id, n) SELECT seq, 0 FROM " +
+      Numbers(20000));
   const TempDir directory;
   const auto follow = [&] { return Fork([&] { Follow(server, directory / "log"); }); };
   std::vector<pid_t> writers;

@@ -1,5 +1,5 @@
-// A private MariaDB server for one test. It runs in a temporary directory and listens only on a
-// Unix socket.
+// A private MySQL or MariaDB server for one test. It runs in a temporary directory and listens only
+// on a Unix socket.
 #pragma once
 
 #include <fcntl.h>
@@ -8,12 +8,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/time/clock.h"
+#include "components/mysql/flavor.h"
 #include "eventlog/mysql_source.h"
 #include "support/catch.h"
 #include "support/temp_dir.h"
@@ -42,27 +44,28 @@ inline std::string RunSql(MYSQL* session, const std::string& statements) {
   return left > 0 ? mysql_error(session) : rows;
 }
 
-class MariaDbServer {
+// Returns a table whose column `seq` has the numbers from 1 to `count`.
+inline std::string Numbers(int count) {
+  return "(WITH RECURSIVE s(seq) AS (SELECT 1 UNION ALL SELECT seq + 1 FROM s WHERE seq < " +
+         std::to_string(count) + ") SELECT seq FROM s) numbers";
+}
+
+class SqlServer {
  public:
   // `settings` are additional server options, such as "--binlog-format=MIXED".
-  explicit MariaDbServer(std::vector<std::string> settings = {}) : settings_(std::move(settings)) {
-    int made = 0;
-    waitpid(
-        Run({EVENTLOG_MARIADB_INSTALL_DB, "--no-defaults", "--datadir=" + data_,
-             "--auth-root-authentication-method=normal", "--skip-test-db", "--skip-name-resolve",
-             "--innodb-log-file-size=4M", "--innodb-flush-method=nosync"}),
-        &made, 0);
-    REQUIRE(made == 0);
+  explicit SqlServer(Flavor flavor, std::vector<std::string> settings = {})
+      : flavor_(std::move(flavor)), settings_(std::move(settings)) {
+    std::filesystem::copy(EmptyDatabase(), data_, std::filesystem::copy_options::recursive);
     Start();
-    RunSql("CREATE DATABASE shop");
+    Execute("CREATE DATABASE shop");
   }
-  ~MariaDbServer() { Stop(SIGKILL); }
-  MariaDbServer(const MariaDbServer&) = delete;
-  MariaDbServer& operator=(const MariaDbServer&) = delete;
+  ~SqlServer() { Stop(SIGKILL); }
+  SqlServer(const SqlServer&) = delete;
+  SqlServer& operator=(const SqlServer&) = delete;
 
   // Blocks until the server accepts connections.
   void Start() {
-    std::vector<std::string> command = {EVENTLOG_MARIADB,
+    std::vector<std::string> command = {flavor_.program,
                                         "--no-defaults",
                                         "--datadir=" + data_,
                                         "--socket=" + socket(),
@@ -72,8 +75,18 @@ class MariaDbServer {
                                         "--binlog-format=ROW",
                                         "--binlog-row-metadata=FULL",
                                         "--innodb-buffer-pool-size=16M",
-                                        "--innodb-log-file-size=4M",
                                         "--innodb-flush-log-at-trx-commit=2"};
+    if (flavor_.is_mariadb()) {
+      command.emplace_back("--max-recursive-iterations=1000000");
+    } else {
+      command.insert(command.end(), {"--mysqlx=0", "--performance-schema=0", "--sync-binlog=0",
+                                     "--cte-max-recursion-depth=1000000", "--secure-file-priv="});
+    }
+    if (flavor_.has_mysql_gtids) {
+      command.insert(command.end(), {"--gtid-mode=ON", "--enforce-gtid-consistency=ON"});
+    } else if (!flavor_.is_mariadb()) {
+      command.insert(command.end(), {"--gtid-mode=OFF", "--enforce-gtid-consistency=OFF"});
+    }
     command.insert(command.end(), settings_.begin(), settings_.end());
     process_ = Run(command);
     for (int i = 0; i < 1'000 && mysql_errno(Connect().get()) != 0; ++i) {
@@ -101,6 +114,7 @@ class MariaDbServer {
   std::string RunSql(const std::string& statements) const {
     return test::RunSql(Connect().get(), statements);
   }
+  void Execute(const std::string& statements) const { REQUIRE(RunSql(statements) == ""); }
 
   // Returns source options that capture these tables as root.
   MysqlSourceOptions options(std::vector<std::string> tables) const {
@@ -115,6 +129,29 @@ class MariaDbServer {
   void Restore() { Replace(saved_, data_); }
 
  private:
+  // Returns a data directory that all tests copy, because creating one takes seconds.
+  std::string EmptyDatabase() const {
+    const std::string empty = EVENTLOG_EMPTY_DATABASES "-" + flavor_.name;
+    if (std::filesystem::exists(empty)) return empty;
+    const std::string made = empty + "." + std::to_string(getpid());
+    std::vector<std::string> command = {flavor_.program, "--no-defaults", "--initialize-insecure",
+                                        "--skip-log-bin", "--datadir=" + made};
+    if (flavor_.is_mariadb()) {
+      command = {EVENTLOG_MARIADB_INSTALL_DB,
+                 "--no-defaults",
+                 "--datadir=" + made,
+                 "--auth-root-authentication-method=normal",
+                 "--skip-test-db",
+                 "--skip-name-resolve"};
+    }
+    int status = 0;
+    waitpid(Run(command), &status, 0);
+    REQUIRE(status == 0);
+    // Another test may have been faster.
+    if (rename(made.c_str(), empty.c_str()) != 0) std::filesystem::remove_all(made);
+    return empty;
+  }
+
   void Replace(const std::string& from, const std::string& to) {
     Stop(SIGTERM);
     REQUIRE(std::system(("rm -rf " + to + " && cp -a " + from + " " + to).c_str()) == 0);
@@ -123,7 +160,12 @@ class MariaDbServer {
 
   // Disables fsync, because no test simulates power loss.
   pid_t Run(std::vector<std::string> command) const {
-    command.emplace_back("--debug-no-sync");
+    if (flavor_.is_mariadb()) {
+      command.insert(command.end(), {"--debug-no-sync", "--innodb-log-file-size=4M"});
+    } else {
+      command.insert(command.end(), {"--innodb-redo-log-capacity=8M", "--innodb-doublewrite=OFF"});
+    }
+    command.emplace_back("--innodb-flush-method=nosync");
     command.push_back("--tmpdir=" + directory_.path());  // servers that share one would clash
     if (geteuid() == 0) command.emplace_back("--user=root");
     std::vector<char*> words;
@@ -141,6 +183,7 @@ class MariaDbServer {
   const TempDir directory_;
   const std::string data_ = directory_ / "data";
   const std::string saved_ = directory_ / "saved";
+  const Flavor flavor_;
   const std::vector<std::string> settings_;
   pid_t process_ = 0;
 };

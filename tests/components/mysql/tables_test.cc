@@ -22,6 +22,7 @@ std::vector<std::string> ReadOn(const MysqlSourceOptions& options, std::string* 
   const std::unique_ptr<SourceTask> source = MysqlSource(options);
   REQUIRE(source->Start(*position).ToString() == "OK");
   std::vector<std::string> changes;
+  std::string warnings;
   for (SourceRecords read; !read.caught_up;) {
     read = {};
     REQUIRE(source->Poll(absl::Seconds(1), &read).ToString() == "OK");
@@ -31,8 +32,9 @@ std::vector<std::string> ReadOn(const MysqlSourceOptions& options, std::string* 
       changes.push_back(std::string(*headers.Last("op")) + " " + record.key.value_or("-") + " " +
                         std::string(headers.Last("untyped").value_or("")));
     }
-    if (!read.warning.empty()) changes.push_back(read.warning);
+    warnings += read.warning;
   }
+  if (!warnings.empty()) changes.push_back(warnings);
   source->Stop();
   return changes;
 }
@@ -40,7 +42,8 @@ std::vector<std::string> ReadOn(const MysqlSourceOptions& options, std::string* 
 }  // namespace
 
 TEST_CASE("column types remain known after their table is renamed") {
-  const MariaDbServer server;
+  const Flavor flavor;
+  const SqlServer server(flavor);
   const std::string id = std::string("('") + kId + "', '::1', '10.0.0.1', 'ab', 1)";
   const std::string columns =
       "(id UUID, v6 INET6, v4 INET4, bytes BINARY(4), n INT, PRIMARY KEY(id, v6, v4, bytes))";
@@ -62,14 +65,15 @@ TEST_CASE("column types remain known after their table is renamed") {
       "CREATE TABLE orders(id BINARY(16) PRIMARY KEY, n INT); INSERT INTO orders VALUES ('x', 1);"
       "UPDATE old SET n = 3; DROP TABLE old");
   const auto changes = ReadOn(options, &position);
-  REQUIRE(changes.size() == 4);
+  REQUIRE(changes.size() == 5);
   CHECK(changes[0] == "u " + key + " ");
   CHECK(changes[1] == R"(c {"id":"eAAAAAAAAAAAAAAAAAAAAA=="} )");
   // The table `old` existed only while the source was stopped.
   CHECK_THAT(changes[2], Catch::EndsWith(R"("bytes":"YWIAAA=="} id,v6,v4,bytes)"));
-  CHECK_THAT(changes[3],
-             Catch::StartsWith(
-                 "shop.old was dropped or renamed before its column types were read: id, v6"));
+  CHECK(changes[3] == "t {} ");
+  CHECK_THAT(
+      changes[4],
+      Catch::Contains("shop.old was dropped or renamed before its column types were read: id, v6"));
 
   // A running source detects that a column has changed its type.
   Log log = *Log::Open({.memory = true});
@@ -83,7 +87,8 @@ TEST_CASE("column types remain known after their table is renamed") {
 }
 
 TEST_CASE("only the current rows of a system-versioned table reach the log") {
-  const MariaDbServer server;
+  const Flavor flavor;
+  const SqlServer server(flavor);
   server.RunSql(
       "CREATE TABLE prices(id INT PRIMARY KEY, n INT) WITH SYSTEM VERSIONING;"
       "INSERT INTO prices VALUES (1, 1), (2, 1); UPDATE prices SET n = 2");
@@ -129,17 +134,18 @@ TEST_CASE("only the current rows of a system-versioned table reach the log") {
 }
 
 TEST_CASE("a snapshot resumes after its last row without rescanning, even with a composite key") {
-  const MariaDbServer server;
+  FOR_EACH_FLAVOR();
+  const SqlServer server(flavor);
   server.RunSql(
       "CREATE TABLE parts(shop INT, name VARCHAR(9), n INT, padding CHAR(200) DEFAULT 'x',"
       "PRIMARY KEY(shop, name, n));"
       "INSERT INTO parts(shop, name, n) SELECT 1, CONCAT('a', seq DIV 100), seq FROM "
-      "seq_1_to_60000");
+      " " +
+      Numbers(60000));
   MysqlSourceOptions options = server.options({"shop.parts"});
   const auto rows_read = [&] {
-    return std::stoi(
-        server.RunSql("SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS "
-                      "WHERE VARIABLE_NAME = 'HANDLER_READ_NEXT'"));
+    const std::string row = server.RunSql("SHOW GLOBAL STATUS LIKE 'Handler_read_next'");
+    return std::stoi(row.substr(row.find('|') + 1));
   };
   const std::unique_ptr<SourceTask> source = MysqlSource(options);
   std::string position;
@@ -159,8 +165,25 @@ TEST_CASE("a snapshot resumes after its last row without rescanning, even with a
   CHECK(rows_read() - before < 180'000);
 }
 
+TEST_CASE("a unique index is the key in the snapshot if it is the key in the binlog") {
+  FOR_EACH_FLAVOR();
+  const SqlServer server(flavor);
+  server.Execute(
+      "CREATE TABLE codes(a INT UNIQUE, b INT NOT NULL, c INT NOT NULL, UNIQUE z(c, b));"
+      "INSERT INTO codes VALUES (1, 2, 3)");
+  Log log = *Log::Open({.memory = true});
+  Connector connector = StartSource(log, server.options({"shop.*"}));
+  CatchUp(connector);
+  server.Execute("DELETE FROM codes");
+  CatchUp(connector);
+  CHECK(Changes(log, "shop.codes") ==
+        std::vector<std::string>{R"(r {"c":3,"b":2} {"a":1,"b":2,"c":3})",
+                                 R"(d {"c":3,"b":2} null)"});
+}
+
 TEST_CASE("a topic is named after its table, with invalid characters escaped") {
-  const MariaDbServer server;
+  FOR_EACH_FLAVOR();
+  const SqlServer server(flavor);
   server.RunSql(
       "CREATE TABLE `order items`(id INT PRIMARY KEY); CREATE TABLE größen(id INT PRIMARY KEY);"
       "CREATE TABLE stock(id INT PRIMARY KEY); INSERT INTO `order items` VALUES (1);"

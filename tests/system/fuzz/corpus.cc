@@ -43,6 +43,9 @@ std::map<std::string, Corpus> Corpora() {
 #ifdef EVENTLOG_FUZZ_MQTT
   AddMqttSeeds(&corpora);
 #endif
+#ifdef EVENTLOG_FUZZ_BINLOG
+  AddBinlogSeeds(&corpora);
+#endif
 #ifdef EVENTLOG_FUZZ_ARCHIVE
   AddArchiveSeeds(&corpora);
 #endif

@@ -20,6 +20,8 @@ void AddBackupSeeds(std::map<std::string, Corpus>* corpora);
 void AddKafkaSeeds(std::map<std::string, Corpus>* corpora);
 // The same for eventlog::mqtt.
 void AddMqttSeeds(std::map<std::string, Corpus>* corpora);
+// The same for eventlog::mysql.
+void AddBinlogSeeds(std::map<std::string, Corpus>* corpora);
 // The same for eventlog::http_sinks.
 void AddArchiveSeeds(std::map<std::string, Corpus>* corpora);
 // The same for eventlog::streams.

@@ -1,8 +1,10 @@
-# eventlog::mysql: change data capture (CDC) from MariaDB, built on libmariadb.
+# eventlog::mysql: change data capture (CDC) from MySQL and MariaDB, built on libmariadb.
 find_package(nlohmann_json REQUIRED)
 eventlog_connector(mysql
   PACKAGES MariaDB ZLIB
-  LIBRARIES eventlog_text MariaDB::MariaDB ZLIB::ZLIB
+  LIBRARIES eventlog_text MariaDB::MariaDB ZLIB::ZLIB zstd
             $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>
-  SOURCES binlog.cc binlog_row.cc binlog_table.cc charsets.cc position.cc row_json.cc
-          server_check.cc session.cc snapshot.cc source.cc statement.cc table_types.cc)
+  SOURCES binary_json.cc binlog.cc binlog_row.cc binlog_state.cc binlog_table.cc cascades.cc
+          change_records.cc charsets.cc encodings.cc event_stream.cc events.cc payload.cc
+          position.cc row_json.cc server_check.cc session.cc snapshot.cc snapshot_point.cc source.cc
+          statement.cc table_types.cc)

@@ -1,35 +1,19 @@
 #include "connect/mysql/binlog.h"
 
-#include <errmsg.h>
-#include <mysqld_error.h>
-#include <poll.h>
-
 #include <algorithm>
 #include <cstddef>
 #include <utility>
 
-#include "absl/strings/match.h"
+#include "absl/strings/ascii.h"
 #include "base/text.h"
 #include "connect/mysql/binlog_row.h"
-#include "connect/mysql/statement.h"
-#include "eventlog/random.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::mysql {
 namespace {
 
-constexpr std::size_t kHeaderBytes = 19;
-
-uint32_t RandomServerId() {
-  uint32_t id = 0;
-  while (id == 0) Random::System()->Fill({reinterpret_cast<char*>(&id), sizeof id});
-  return id;
-}
-
-std::string_view ViewOf(const MARIADB_STRING& text) {
-  return text.length == 0 ? std::string_view() : std::string_view(text.str, text.length);
-}
+using Kind = BinlogEvent::Kind;
 
 // Whether a row of a system-versioned table is current rather than historical. The row end of a
 // current row is the maximum TIMESTAMP, which is in 2038 before MariaDB 11.5 and in 2106 since.
@@ -44,37 +28,25 @@ bool IsSequence(const Table& table) {
          table.columns[7] == "cycle_count";
 }
 
+absl::Status XaError(const BinlogTable& table) {
+  return absl::UnimplementedError(
+      fmt::format("{} was changed by an XA transaction, which is unsupported because its changes "
+                  "appear in the binlog before it commits",
+                  table.table.name));
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Binlog>> Binlog::Open(const MysqlSourceOptions& options,
                                                      const internal::Subscription& tables,
-                                                     const GtidState& state, TableTypes* types,
+                                                     const BinlogState& state, TableTypes* types,
                                                      MYSQL* session) {
   std::unique_ptr<Binlog> binlog(new Binlog(options, tables, state, types, session));
-  EVENTLOG_ASSIGN_OR_RETURN(binlog->stream_, Connect(options));
-  MYSQL* const stream = binlog->stream_.get();
-  // Capability 4 tells the server that this replica supports GTIDs. The heartbeat period is in
-  // nanoseconds.
-  EVENTLOG_RETURN_IF_ERROR(
-      Execute(stream, fmt::format("SET @mariadb_slave_capability = 4, @slave_connect_state = '{}', "
-                                  "@slave_gtid_strict_mode = 1, @slave_gtid_ignore_duplicates = 0, "
-                                  "@master_binlog_checksum = @@global.binlog_checksum, "
-                                  "@master_heartbeat_period = 100000000",
-                                  state.ToText())));
-  binlog->replica_.reset(mariadb_rpl_init(stream));
-  MARIADB_RPL* const replica = binlog->replica_.get();
-  if (replica == nullptr) return ErrorOf(stream);
-  const unsigned id = options.server_id != 0 ? options.server_id : RandomServerId();
-  mariadb_rpl_optionsv(replica, MARIADB_RPL_SERVER_ID, id);
-  mariadb_rpl_optionsv(replica, MARIADB_RPL_START, 4UL);
-  mariadb_rpl_optionsv(replica, MARIADB_RPL_UNCOMPRESS, 1U);
-  if (mariadb_rpl_open(replica) != 0) return ErrorOf(stream);
+  EVENTLOG_ASSIGN_OR_RETURN(const TextRows names,
+                            Query(session, "SELECT @@global.lower_case_table_names"));
+  binlog->has_lowercase_names_ = names[0][0] == "1";
+  EVENTLOG_RETURN_IF_ERROR(binlog->stream_.Open(options, state));
   return binlog;
-}
-
-bool Binlog::HasMore() const {
-  pollfd arrived = {.fd = descriptor(), .events = POLLIN, .revents = 0};
-  return rows_.remaining() > 0 || poll(&arrived, 1, 0) > 0;
 }
 
 absl::StatusOr<BinlogEvent> Binlog::Next() {
@@ -82,107 +54,145 @@ absl::StatusOr<BinlogEvent> Binlog::Next() {
   const bool is_permanent = absl::IsFailedPrecondition(event.status()) ||
                             absl::IsUnimplemented(event.status()) ||
                             absl::IsDataLoss(event.status());
-  if (!is_permanent) return event;
-  return absl::Status(event.status().code(),
-                      fmt::format("{}. To skip this transaction, set skip_transactions = [\"{}\"]",
-                                  internal::ToStd(event.status().message()), last_));
+  if (is_permanent) return WithSkipHint(event.status());
+  return event;
+}
+
+absl::Status Binlog::WithSkipHint(const absl::Status& error) const {
+  return {error.code(),
+          fmt::format("{}. To skip this transaction, set skip_transactions = [\"{}\"]",
+                      internal::ToStd(error.message()), last_)};
+}
+
+absl::Status Binlog::CheckCommitted() const {
+  return is_xa_ && table_ != nullptr ? WithSkipHint(XaError(*table_)) : absl::OkStatus();
 }
 
 bool Binlog::IsSkipped() const {
   return std::find(skipped_.begin(), skipped_.end(), last_) != skipped_.end();
 }
 
-absl::Status Binlog::FetchError() const {
-  const absl::Status error = ErrorOf(stream_.get());
-  const unsigned number = mysql_errno(stream_.get());
-  if (number == CR_UNKNOWN_BINLOG_EVENT || number == CR_BINLOG_ERROR) return UnreadError(error);
-  const bool is_gone =
-      number == ER_MASTER_FATAL_ERROR_READING_BINLOG && absl::StrContains(error.message(), "GTID");
-  return is_gone ? absl::OutOfRangeError(error.message()) : error;
-}
-
-absl::Status Binlog::UnreadError(const absl::Status& error) const {
-  constexpr std::size_t kTypeOffset = 5;
-  const int type = stream_->net.read_pos[kTypeOffset];
-  // These events carry the data file of a LOAD DATA statement. They can be skipped, because the
-  // statement itself follows and names the table.
-  const bool is_file = type == BEGIN_LOAD_QUERY_EVENT || type == APPEND_BLOCK_EVENT;
-  if (is_file || IsSkipped()) return absl::OkStatus();
-  if (type != INCIDENT_EVENT) return absl::UnimplementedError(error.message());
-  return absl::DataLossError(fmt::format(
-      "after transaction {}, the server has made changes that are not in its binlog", last_));
-}
-
 absl::StatusOr<BinlogEvent> Binlog::Advance() {
-  for (;;) {
+  while (ready_.empty()) {
     if (rows_.remaining() > 0) return ReadChange();
-    packet_.reset(mariadb_rpl_fetch(replica_.get(), nullptr));
-    if (packet_ == nullptr) {
-      EVENTLOG_RETURN_IF_ERROR(FetchError());
-      continue;
+    EVENTLOG_ASSIGN_OR_RETURN(const Event event, stream_.Next());
+    EVENTLOG_RETURN_IF_ERROR(Read(event));
+  }
+  BinlogEvent event = std::move(ready_.front());
+  ready_.pop_front();
+  return event;
+}
+
+absl::Status Binlog::Read(const Event& event) {
+  switch (event.kind) {
+    case EventKind::kHeartbeat:
+      ready_.emplace_back();
+      break;
+    case EventKind::kFileStart:
+      if (!uses_files_) break;
+      // An empty transaction moves the position out of the previous file, which will be purged.
+      Begin({.time_s = event.time_s, .bytes = event.size});
+      End();
+      break;
+    case EventKind::kGtid: {
+      EVENTLOG_ASSIGN_OR_RETURN(GtidEvent gtid, ParseGtid(event));
+      Begin(std::move(gtid));
+      break;
     }
-    EVENTLOG_ASSIGN_OR_RETURN(auto event, Read());
-    if (event.has_value()) return *std::move(event);
-  }
-}
-
-absl::StatusOr<std::optional<BinlogEvent>> Binlog::Read() {
-  switch (packet_->event_type) {
-    case HEARTBEAT_LOG_EVENT:
-      return BinlogEvent{};
-    case GTID_EVENT:
-      return Begin();
-    case XID_EVENT:
-    case XA_PREPARE_LOG_EVENT:
-      return BinlogEvent{.kind = BinlogEvent::Kind::kEnd};
-    case QUERY_EVENT:
-    case QUERY_COMPRESSED_EVENT:
-      return ReadQuery(packet_->event.query.statement, packet_->event.query.database);
-    case EXECUTE_LOAD_QUERY_EVENT:
-      return ReadQuery(packet_->event.execute_load_query.statement,
-                       packet_->event.execute_load_query.schema);
-    case TABLE_MAP_EVENT:
-      EVENTLOG_RETURN_IF_ERROR(ReadDescription());
-      return std::nullopt;
-    case WRITE_ROWS_EVENT_V1:
-    case UPDATE_ROWS_EVENT_V1:
-    case DELETE_ROWS_EVENT_V1:
-    case WRITE_ROWS_COMPRESSED_EVENT_V1:
-    case UPDATE_ROWS_COMPRESSED_EVENT_V1:
-    case DELETE_ROWS_COMPRESSED_EVENT_V1:
-      EVENTLOG_RETURN_IF_ERROR(BeginRows());
-      return std::nullopt;
+    case EventKind::kXaPrepare:
+      if (!event.body.starts_with('\1') && table_ != nullptr) return XaError(*table_);
+      [[fallthrough]];  // XA COMMIT ... ONE PHASE
+    case EventKind::kCommit:
+      End();
+      break;
+    case EventKind::kQuery:
+      return ReadQuery(event);
+    case EventKind::kTableMap:
+      return ReadDescription(event);
+    case EventKind::kRows:
+      return BeginRows(event);
+    case EventKind::kIncident: {
+      // In MySQL this event has a GTID of its own. In MariaDB it follows a transaction.
+      const bool has_gtid = transaction_.is_standalone;
+      if (!IsSkipped() && !(has_gtid && skips_)) {
+        return absl::DataLossError(fmt::format(
+            "at transaction {}, the server has made changes that are not in its binlog", last_));
+      }
+      if (has_gtid) End();
+      break;
+    }
+    case EventKind::kUnknown:
+      if (skips_) break;
+      return absl::UnimplementedError(
+          fmt::format("the binlog contains an event of the unknown type {}", event.type));
     default:
-      return std::nullopt;
+      break;
   }
+  return absl::OkStatus();
 }
 
-BinlogEvent Binlog::Begin() {
-  const auto& gtid = packet_->event.gtid;
-  const Gtid id = {gtid.domain_id, packet_->server_id, gtid.sequence_nr};
-  last_ = id.ToText();
-  flags_ = gtid.flags;
+void Binlog::Begin(GtidEvent gtid) {
+  transaction_ = std::move(gtid);
+  if (uses_files_) {
+    const FileOffset& start = stream_.event_start();
+    transaction_.id = FileOffset{start.file, start.offset + transaction_.bytes};
+  }
+  last_ = IdToText(transaction_.id);
   skips_ = IsSkipped();
-  has_changes_ = false;
+  is_xa_ = false;
+  table_.reset();
   numbered_.clear();
-  return {.kind = BinlogEvent::Kind::kBegin, .gtid = id, .time_s = packet_->timestamp};
+  ready_.push_back({.kind = Kind::kBegin, .id = transaction_.id, .time_s = transaction_.time_s});
+}
+
+void Binlog::End() {
+  transaction_.is_standalone = false;
+  ready_.push_back({.kind = Kind::kEnd});
 }
 
 // Handles a query event, which contains an SQL statement. A standalone statement, such as ALTER
-// TABLE, is a transaction by itself. Any other statement either ends a transaction, or was logged
-// in place of row events by a session whose binlog_format is not ROW.
-absl::StatusOr<std::optional<BinlogEvent>> Binlog::ReadQuery(const MARIADB_STRING& text,
-                                                             const MARIADB_STRING& database) {
-  const Statement statement = ReadStatement(ViewOf(text), ViewOf(database));
-  const bool is_alone = (flags_ & (FL_STANDALONE | FL_COMPLETED_XA)) != 0;
-  const bool is_end = is_alone || statement.verb == "COMMIT" || ViewOf(text) == "ROLLBACK";
-  if ((flags_ & FL_DDL) != 0) {
+// TABLE, is a transaction by itself. Any other statement either begins or ends a transaction, or
+// was logged in place of row events by a session whose binlog_format is not ROW.
+absl::Status Binlog::ReadQuery(const Event& event) {
+  EVENTLOG_ASSIGN_OR_RETURN(const QueryEvent query, ParseQuery(event, &buffer_));
+  if (query.statement == "BEGIN" || query.statement.starts_with("XA START ")) {
+    is_xa_ = query.statement != "BEGIN";
+    transaction_.is_standalone = false;
+    return absl::OkStatus();
+  }
+  const Statement statement =
+      has_lowercase_names_ ? ReadStatement(absl::AsciiStrToLower(internal::ToAbsl(query.statement)),
+                                           absl::AsciiStrToLower(internal::ToAbsl(query.database)))
+                           : ReadStatement(query.statement, query.database);
+  const bool is_end =
+      transaction_.is_standalone || statement.verb == "COMMIT" || query.statement == "ROLLBACK";
+  if (transaction_.may_be_ddl) {
     known_.clear();
-    types_->OnDdlStatement(ViewOf(text));
+    types_->OnDdlStatement(query.statement);
   }
   if (!skips_) EVENTLOG_RETURN_IF_ERROR(CheckStatement(statement, is_end));
-  if (is_end) return BinlogEvent{.kind = BinlogEvent::Kind::kEnd};
-  return std::nullopt;
+  if (!skips_) AddEffects(statement);
+  if (is_end) End();
+  return absl::OkStatus();
+}
+
+void Binlog::AddEffects(const Statement& statement) {
+  // A name such as "shop.*" stands for all tables of a database.
+  const auto is_captured = [this](const std::string& name) {
+    const std::string_view database(name.data(), name.size() - 1);
+    return Reads(name) ||
+           (name.ends_with(".*") &&
+            std::any_of(wanted_.begin(), wanted_.end(), [&](const std::string& each) {
+              return each.starts_with(database) || each.starts_with('*');
+            }));
+  };
+  for (const auto& [kind, names] : {std::pair{Kind::kTruncate, &statement.emptied},
+                                    {Kind::kRewrite, &statement.rewritten},
+                                    {Kind::kCascade, &statement.cascading}}) {
+    for (const std::string& name : *names) {
+      if (is_captured(name)) ready_.push_back({.kind = kind, .name = name});
+    }
+  }
 }
 
 bool Binlog::Reads(std::string_view table) const {
@@ -190,7 +200,7 @@ bool Binlog::Reads(std::string_view table) const {
 }
 
 absl::Status Binlog::CheckStatement(const Statement& statement, bool is_end) const {
-  if (statement.verb == "ROLLBACK" && has_changes_) {
+  if (statement.verb == "ROLLBACK" && table_ != nullptr) {
     return absl::FailedPreconditionError(
         "cannot determine from the binlog which changes remain after a rollback, because the "
         "transaction also changed non-transactional tables");
@@ -205,12 +215,8 @@ absl::Status Binlog::CheckStatement(const Statement& statement, bool is_end) con
                   changed == statement.tables.end() ? "" : " in " + *changed, statement.verb));
 }
 
-absl::Status Binlog::ReadDescription() {
-  const std::size_t begin = packet_->raw_data_ofs + kHeaderBytes;
-  const std::size_t end = packet_->raw_data_size - (replica_->use_checksum != 0 ? 4 : 0);
-  if (begin > end) return absl::DataLossError("the binlog contains a truncated event");
-  const std::string_view description(reinterpret_cast<const char*>(packet_->raw_data) + begin,
-                                     end - begin);
+absl::Status Binlog::ReadDescription(const Event& event) {
+  const std::string_view description = event.body;
   const std::string name = NameOfTable(description);
   if (name.empty()) {
     return absl::DataLossError("the binlog contains a truncated table map event");
@@ -223,49 +229,40 @@ absl::Status Binlog::ReadDescription() {
     known = {std::string(description), std::make_shared<const BinlogTable>(std::move(table))};
   }
   if (IsSequence(known.table->table)) return absl::OkStatus();
-  numbered_[packet_->event.table_map.table_id] = known.table;
+  numbered_[TableIdOf(event)] = known.table;
   return absl::OkStatus();
 }
 
-absl::Status Binlog::BeginRows() {
-  const auto& rows = packet_->event.rows;
-  const auto table = numbered_.find(rows.table_id);
+absl::Status Binlog::BeginRows(const Event& event) {
+  const auto table = numbered_.find(TableIdOf(event));
   if (table == numbered_.end()) return absl::OkStatus();  // not a captured table
   table_ = table->second;
-  has_changes_ = true;
-  if ((flags_ & FL_PREPARED_XA) != 0) {
-    return absl::UnimplementedError(
-        fmt::format("{} was changed by an XA transaction, which is unsupported because its changes "
-                    "appear in the binlog before it commits",
+  if (transaction_.is_prepared_xa) return XaError(*table_);
+  EVENTLOG_ASSIGN_OR_RETURN(rows_event_, ParseRows(event, &buffer_));
+  if (rows_event_.has_partial_json) {
+    return absl::FailedPreconditionError(
+        fmt::format("the binlog contains partial JSON values of {}, from a session whose "
+                    "binlog_row_value_options is PARTIAL_JSON",
                     table_->table.name));
   }
-  if (rows.column_count != table_->columns.size()) {
+  if (rows_event_.columns != table_->columns.size()) {
     return absl::DataLossError("the column count of rows in the binlog does not match table " +
                                table_->table.name);
   }
-  rows_ = internal::ByteReader({static_cast<const char*>(rows.row_data), rows.row_data_size});
+  rows_ = internal::ByteReader(rows_event_.rows);
   return absl::OkStatus();
 }
 
 absl::StatusOr<BinlogEvent> Binlog::ReadChange() {
-  const auto& rows = packet_->event.rows;
-  const std::size_t bitmap_bytes = (table_->columns.size() + 7) / 8;
-  const auto read = [&](const unsigned char* present, std::optional<Row>* row) {
-    return ReadRow(*table_, {reinterpret_cast<const char*>(present), bitmap_bytes}, &charsets_,
-                   &rows_, &row->value());
-  };
-  BinlogEvent event = {
-      .kind = BinlogEvent::Kind::kChange, .table = &table_->table, .untyped = table_->untyped};
-  if (rows.type != WRITE_ROWS) {
-    event.before.emplace();
-    EVENTLOG_RETURN_IF_ERROR(read(rows.column_bitmap, &event.before));
+  BinlogEvent event = {.kind = Kind::kChange, .table = &table_->table, .untyped = table_->untyped};
+  if (!rows_event_.before.empty()) {
+    EVENTLOG_RETURN_IF_ERROR(
+        ReadRow(*table_, rows_event_.before, &charsets_, &rows_, &event.before.emplace()));
   }
-  if (rows.type == WRITE_ROWS) {
-    event.after.emplace();
-    EVENTLOG_RETURN_IF_ERROR(read(rows.column_bitmap, &event.after));
-  } else if (rows.type == UPDATE_ROWS) {
-    event.after = event.before;  // binlog_row_image=FULL_NODUP logs only the changed columns
-    EVENTLOG_RETURN_IF_ERROR(read(rows.column_update_bitmap, &event.after));
+  if (!rows_event_.after.empty()) {
+    // binlog_row_image=FULL_NODUP logs only the changed columns.
+    Row& after = event.after.emplace(event.before.value_or(Row()));
+    EVENTLOG_RETURN_IF_ERROR(ReadRow(*table_, rows_event_.after, &charsets_, &rows_, &after));
   }
   const Row& whole = event.before.has_value() ? *event.before : *event.after;
   if (std::find(whole.begin(), whole.end(), "") != whole.end()) {

@@ -1,12 +1,10 @@
-// Reads the binlog of a MariaDB server by connecting as a replica.
+// Reads the transactions in the binlog of a MySQL or MariaDB server.
 #pragma once
 
-// clang-format off
 #include <mysql.h>
-#include <mariadb_rpl.h>  // requires the preceding header
-// clang-format on
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -21,9 +19,8 @@
 #include "base/bytes.h"
 #include "connect/mysql/binlog_table.h"
 #include "connect/mysql/charsets.h"
-#include "connect/mysql/position.h"
+#include "connect/mysql/event_stream.h"
 #include "connect/mysql/row_json.h"
-#include "connect/mysql/session.h"
 #include "connect/mysql/statement.h"
 #include "connect/mysql/table_types.h"
 #include "eventlog/mysql_source.h"
@@ -31,12 +28,20 @@
 
 namespace eventlog::inline v1::mysql {
 
-// A transaction consists of kBegin, one kChange for each changed row of a captured table, and kEnd.
+// A transaction consists of kBegin, an event for each of its effects on captured tables, and kEnd.
 struct BinlogEvent {
-  enum class Kind { kNothing, kBegin, kChange, kEnd };
+  enum class Kind {
+    kNothing,
+    kBegin,
+    kChange,    // of one row
+    kTruncate,  // the table `name` has lost all its rows
+    kRewrite,   // a statement has changed the rows of `name` in another way, without row events
+    kCascade,   // the table `name` has gained a foreign key that changes its rows
+    kEnd
+  };
   Kind kind = Kind::kNothing;
   // Set for kBegin.
-  Gtid gtid = {};
+  TransactionId id = {};
   int64_t time_s = 0;
   // Set for kChange. Valid until the next event.
   const Table* table = nullptr;
@@ -45,6 +50,7 @@ struct BinlogEvent {
   std::optional<Row> before = {};
   std::optional<Row> after = {};               // row after the change; nullopt for a delete
   absl::Span<const std::string> untyped = {};  // see BinlogTable
+  std::string name = {};
 };
 
 // Not thread-safe.
@@ -55,7 +61,7 @@ class Binlog {
   // this object.
   static absl::StatusOr<std::unique_ptr<Binlog>> Open(const MysqlSourceOptions& options,
                                                       const internal::Subscription& tables,
-                                                      const GtidState& state, TableTypes* types,
+                                                      const BinlogState& state, TableTypes* types,
                                                       MYSQL* session);
 
   // Waits for the next event, and returns kNothing after 100 ms without one. Errors:
@@ -65,67 +71,68 @@ class Binlog {
   absl::StatusOr<BinlogEvent> Next();
   // Skips all changes of the transaction that has just begun.
   void SkipTransaction() { skips_ = true; }
+  // Fails unless the changes of this transaction are certain before its end, and so can be stored.
+  absl::Status CheckCommitted() const;
   // Whether more binlog data can be read without blocking. May return false although a small amount
   // is buffered.
-  bool HasMore() const;
-  int descriptor() const { return static_cast<int>(mysql_get_socket(stream_.get())); }
+  bool HasMore() const { return !ready_.empty() || rows_.remaining() > 0 || stream_.HasMore(); }
+  int descriptor() const { return stream_.descriptor(); }
 
  private:
-  struct CloseReplica {
-    void operator()(MARIADB_RPL* replica) const { mariadb_rpl_close(replica); }
-  };
-  struct FreePacket {
-    void operator()(MARIADB_RPL_EVENT* packet) const { mariadb_free_rpl_event(packet); }
-  };
   struct KnownTable {
     std::string description;
     std::shared_ptr<const BinlogTable> table;
   };
 
-  Binlog(const MysqlSourceOptions& options, internal::Subscription tables, const GtidState& state,
+  Binlog(const MysqlSourceOptions& options, internal::Subscription tables, const BinlogState& state,
          TableTypes* types, MYSQL* session)
       : skipped_(options.skip_transactions),
+        wanted_(options.tables),
         tables_(std::move(tables)),
+        uses_files_(state.As<BinlogState::InFile>() != nullptr),
         types_(types),
         session_(session),
         charsets_(session),
         last_(state.ToText()) {}
   absl::StatusOr<BinlogEvent> Advance();
-  // Called when fetching an event has failed. Returns the error, or OK if the event can be skipped.
-  absl::Status FetchError() const;
-  // Returns the error for an event that libmariadb cannot parse.
-  absl::Status UnreadError(const absl::Status& error) const;
+  absl::Status WithSkipHint(const absl::Status& error) const;
   // Whether skip_transactions lists the current transaction.
   bool IsSkipped() const;
-  absl::StatusOr<std::optional<BinlogEvent>> Read();
-  BinlogEvent Begin();
-  absl::StatusOr<std::optional<BinlogEvent>> ReadQuery(const MARIADB_STRING& text,
-                                                       const MARIADB_STRING& database);
+  // These add to ready_ or rows_.
+  absl::Status Read(const Event& event);
+  void Begin(GtidEvent gtid);
+  void End();
+  absl::Status ReadQuery(const Event& event);
+  void AddEffects(const Statement& statement);
+  absl::Status BeginRows(const Event& event);
   bool Reads(std::string_view table) const;
   // Fails if `statement` changes captured tables in a way that the binlog does not record as row
   // events.
   absl::Status CheckStatement(const Statement& statement, bool is_end) const;
-  absl::Status ReadDescription();
-  absl::Status BeginRows();
+  absl::Status ReadDescription(const Event& event);
   absl::StatusOr<BinlogEvent> ReadChange();
 
   const std::vector<std::string> skipped_;
+  const std::vector<std::string> wanted_;  // the patterns of tables_
   const internal::Subscription tables_;
+  const bool uses_files_;  // transactions are identified by FileOffset
   TableTypes* const types_;
   MYSQL* const session_;
   Charsets charsets_;
-  std::string last_;  // GTID of the current transaction; initially the start position
-  Session stream_;
-  std::unique_ptr<MARIADB_RPL, CloseReplica> replica_;
-  std::unique_ptr<MARIADB_RPL_EVENT, FreePacket> packet_;
+  bool has_lowercase_names_ = false;  // whatever case a statement uses
+  std::string last_;                  // ID of the current transaction; initially the start position
+  EventStream stream_;
+  std::deque<BinlogEvent> ready_;
   std::map<std::string, KnownTable> known_;  // by table name
   // Captured tables of this transaction, by binlog table ID.
   std::map<uint64_t, std::shared_ptr<const BinlogTable>> numbered_;
-  unsigned flags_ = 0;                             // GTID event flags of this transaction
-  bool skips_ = false;                             // this transaction is skipped
-  bool has_changes_ = false;                       // this transaction changed captured tables
-  std::shared_ptr<const BinlogTable> table_;       // table that rows_ belongs to
-  internal::ByteReader rows_{std::string_view()};  // unread rows in packet_
+  GtidEvent transaction_;
+  bool is_xa_ = false;  // this MySQL transaction ends by being committed or only prepared
+  bool skips_ = false;  // this transaction is skipped
+  std::shared_ptr<const BinlogTable> table_;  // the last one that this transaction has changed
+  std::string buffer_;
+  RowsEvent rows_event_;
+  internal::ByteReader rows_{std::string_view()};  // unread rows of rows_event_
 };
 
 }  // namespace eventlog::inline v1::mysql

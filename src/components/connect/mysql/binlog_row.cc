@@ -2,22 +2,21 @@
 
 #include <arpa/inet.h>
 #include <mysql.h>
-#include <zlib.h>
 
 #include <algorithm>
 #include <array>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
-#include <iterator>
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/civil_time.h"
 #include "absl/time/time.h"
 #include "base/text.h"
+#include "connect/mysql/binary_json.h"
+#include "connect/mysql/encodings.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 
@@ -25,64 +24,6 @@ namespace eventlog::inline v1::mysql {
 namespace {
 
 using internal::ByteReader;
-
-uint64_t BigEndian(std::string_view bytes) {
-  uint64_t number = 0;
-  for (const char byte : bytes) number = number << 8 | static_cast<unsigned char>(byte);
-  return number;
-}
-
-uint64_t LittleEndian(std::string_view bytes) {
-  uint64_t number = 0;
-  for (std::size_t i = bytes.size(); i-- > 0;) {
-    number = number << 8 | static_cast<unsigned char>(bytes[i]);
-  }
-  return number;
-}
-
-std::string IntegerOf(std::string_view bytes, bool is_unsigned) {
-  const uint64_t number = LittleEndian(bytes);
-  if (is_unsigned || bytes.empty()) return fmt::format("{}", number);
-  const std::size_t unused = 64 - 8 * bytes.size();
-  return fmt::format("{}", static_cast<int64_t>(number << unused) >> unused);
-}
-
-// --- decimals: groups of nine digits in four bytes each, with leftover digits at both ends
-
-constexpr unsigned kGroupDigits = 9;
-constexpr std::array<std::size_t, kGroupDigits + 1> kGroupBytes = {0, 1, 1, 2, 2, 3, 3, 4, 4, 4};
-
-std::size_t BytesOfDigits(unsigned digits) {
-  return digits / kGroupDigits * 4 + kGroupBytes[digits % kGroupDigits];
-}
-
-std::string ReadDecimal(const BinlogColumn& column, ByteReader* reader) {
-  const unsigned whole = column.length - std::min(column.scale, column.length);
-  std::string bytes(reader->ReadBytes(BytesOfDigits(whole) + BytesOfDigits(column.scale)));
-  if (bytes.empty()) return "0";
-  const bool is_negative = (bytes[0] & 0x80) == 0;
-  bytes[0] = static_cast<char>(bytes[0] ^ 0x80);
-  if (is_negative) {
-    for (char& byte : bytes) byte = static_cast<char>(~byte);
-  }
-  std::string digits;
-  std::size_t at = 0;
-  const auto add = [&](unsigned count) {
-    const std::size_t size = kGroupBytes[count];
-    if (count > 0) {
-      fmt::format_to(std::back_inserter(digits), "{:0{}}",
-                     BigEndian(std::string_view(bytes).substr(at, size)), count);
-    }
-    at += size;
-  };
-  add(whole % kGroupDigits);
-  for (unsigned i = 0; i < whole / kGroupDigits; ++i) add(kGroupDigits);
-  if (digits.empty()) digits = "0";
-  if (column.scale > 0) digits += '.';
-  for (unsigned i = 0; i < column.scale / kGroupDigits; ++i) add(kGroupDigits);
-  add(column.scale % kGroupDigits);
-  return NumberToJson(is_negative ? "-" + digits : digits);
-}
 
 // --- times, with fractional seconds in up to three bytes
 
@@ -134,37 +75,6 @@ std::string ReadTimestamp(const BinlogColumn& column, ByteReader* reader) {
 
 // --- strings and binary data
 
-// Decompresses the value of a COMPRESSED column. Its first byte holds the compression method and
-// the width in bytes of the next field, which is the uncompressed size.
-absl::StatusOr<std::string> Uncompress(std::string_view bytes) {
-  constexpr int64_t kMaxBytes = int64_t{1} << 30;
-  const absl::Status error = absl::DataLossError("cannot decompress a compressed value");
-  if (bytes.empty()) return std::string();
-  const auto method = static_cast<unsigned char>(bytes[0]);
-  if (method == 0) return std::string(bytes.substr(1));
-  const std::size_t header = 1 + (method & 7);
-  const uint64_t size = BigEndian(bytes.substr(1, method & 7));
-  if (method >> 4 != 8 || bytes.size() < header || size > kMaxBytes) return error;
-  std::string whole(size, '\0');
-  z_stream stream = {};
-  const bool has_header = (method & 8) == 0;
-  if (inflateInit2(&stream, has_header ? MAX_WBITS : -MAX_WBITS) != Z_OK) return error;
-  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data() + header));
-  stream.avail_in = static_cast<uInt>(bytes.size() - header);
-  stream.next_out = reinterpret_cast<Bytef*>(whole.data());
-  stream.avail_out = static_cast<uInt>(size);
-  const int result = inflate(&stream, Z_FINISH);
-  inflateEnd(&stream);
-  if (result != Z_STREAM_END || stream.avail_out != 0) return error;
-  return whole;
-}
-
-std::string UuidOf(std::string_view bytes) {
-  std::string text = absl::BytesToHexString(internal::ToAbsl(bytes));
-  for (const unsigned dash : {8U, 13U, 18U, 23U}) text.insert(dash, 1, '-');
-  return text;
-}
-
 std::string AddressOf(int family, std::string_view bytes) {
   std::array<char, INET6_ADDRSTRLEN> text = {};
   inet_ntop(family, bytes.data(), text.data(), text.size());
@@ -186,6 +96,17 @@ absl::StatusOr<std::string> TextOrBytes(const BinlogColumn& column, std::string_
   return BytesToJson(whole);
 }
 
+absl::StatusOr<std::string> CompressedToJson(const BinlogColumn& column, std::string_view bytes,
+                                             Charsets* charsets) {
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string whole, Uncompress(bytes));
+  return TextOrBytes(column, whole, charsets);
+}
+
+absl::StatusOr<std::string> DocumentToJson(std::string_view bytes) {
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string text, BinaryJsonToText(bytes));
+  return TextToJson(text);
+}
+
 std::string NameOf(const BinlogColumn& column, uint64_t number) {
   return number > 0 && number <= column.names.size() ? column.names[number - 1] : "";
 }
@@ -202,7 +123,7 @@ std::string NamesOf(const BinlogColumn& column, uint64_t bits) {
 absl::StatusOr<std::string> ReadValue(const BinlogColumn& column, Charsets* charsets,
                                       ByteReader* reader) {
   const auto integer = [&](std::size_t size) {
-    return IntegerOf(reader->ReadBytes(size), column.is_unsigned);
+    return IntegerToJson(reader->ReadBytes(size), column.is_unsigned);
   };
   const auto sized = [&](std::size_t size) {
     return reader->ReadBytes(LittleEndian(reader->ReadBytes(size)));
@@ -227,7 +148,7 @@ absl::StatusOr<std::string> ReadValue(const BinlogColumn& column, Charsets* char
     case MYSQL_TYPE_DOUBLE:
       return DoubleToJson(std::bit_cast<double>(reader->Read<uint64_t>()));
     case MYSQL_TYPE_NEWDECIMAL:
-      return ReadDecimal(column, reader);
+      return ReadDecimal(column.length, column.scale, reader);
     case MYSQL_TYPE_BIT:
       return BitsToJson(reader->ReadBytes(column.length));
     case MYSQL_TYPE_DATE:
@@ -249,19 +170,17 @@ absl::StatusOr<std::string> ReadValue(const BinlogColumn& column, Charsets* char
       return TextOrBytes(column, sized(column.length > 255 ? 2 : 1), charsets);
     case MYSQL_TYPE_BLOB:
     case MYSQL_TYPE_GEOMETRY:
+    case kVector:
       return TextOrBytes(column, sized(column.length), charsets);
+    case MYSQL_TYPE_JSON:
+      return DocumentToJson(sized(column.length));
     case kVarcharCompressed:
-    case kBlobCompressed: {
-      const bool is_blob = column.type == kBlobCompressed;
-      EVENTLOG_ASSIGN_OR_RETURN(const std::string whole,
-                                Uncompress(sized(is_blob               ? column.length
-                                                 : column.length > 255 ? 2
-                                                                       : 1)));
-      return TextOrBytes(column, whole, charsets);
-    }
+      return CompressedToJson(column, sized(column.length > 255 ? 2 : 1), charsets);
+    case kBlobCompressed:
+      return CompressedToJson(column, sized(column.length), charsets);
     default:
       return absl::UnimplementedError(fmt::format(
-          "obsolete MariaDB column type {}; convert it with ALTER TABLE ... FORCE", column.type));
+          "obsolete column type {}; convert it with ALTER TABLE ... FORCE", column.type));
   }
 }
 

@@ -7,6 +7,8 @@
 #include <map>
 #include <utility>
 
+#include "connect/mysql/encodings.h"
+#include "connect/mysql/session.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 
@@ -55,6 +57,8 @@ void ReadParameters(int type, ByteReader* parameters, BinlogColumn* column) {
     case MYSQL_TYPE_DOUBLE:
     case MYSQL_TYPE_BLOB:
     case MYSQL_TYPE_GEOMETRY:
+    case MYSQL_TYPE_JSON:
+    case kVector:
     case kBlobCompressed:
     case MYSQL_TYPE_TIMESTAMP2:
     case MYSQL_TYPE_DATETIME2:
@@ -93,11 +97,14 @@ bool IsNumber(const BinlogColumn& column) {
                             MYSQL_TYPE_FLOAT, MYSQL_TYPE_DOUBLE,   MYSQL_TYPE_NEWDECIMAL};
   return std::find(std::begin(kTypes), std::end(kTypes), column.type) != std::end(kTypes);
 }
-bool IsText(const BinlogColumn& column) {
-  constexpr int kTypes[] = {MYSQL_TYPE_STRING, MYSQL_TYPE_VARCHAR,  MYSQL_TYPE_VAR_STRING,
-                            MYSQL_TYPE_BLOB,   MYSQL_TYPE_GEOMETRY, kBlobCompressed,
-                            kVarcharCompressed};
+bool IsMysqlText(const BinlogColumn& column) {
+  constexpr int kTypes[] = {MYSQL_TYPE_STRING, MYSQL_TYPE_VARCHAR, MYSQL_TYPE_VAR_STRING,
+                            MYSQL_TYPE_BLOB, kVector};
   return std::find(std::begin(kTypes), std::end(kTypes), column.type) != std::end(kTypes);
+}
+bool IsMariaDbText(const BinlogColumn& column) {
+  return IsMysqlText(column) || column.type == MYSQL_TYPE_GEOMETRY ||
+         column.type == kBlobCompressed || column.type == kVarcharCompressed;
 }
 bool IsEnum(const BinlogColumn& column) { return column.type == MYSQL_TYPE_ENUM; }
 bool IsSet(const BinlogColumn& column) { return column.type == MYSQL_TYPE_SET; }
@@ -208,7 +215,7 @@ absl::Status FindTypes(const Description& description, TableTypes* types, MYSQL*
   for (std::size_t i = 0; i < table->columns.size(); ++i) {
     is_unambiguous = is_unambiguous && !IsAmbiguous(table->columns[i]) && !MayBeRowEnd(*table, i);
   }
-  if (is_unambiguous) return absl::OkStatus();
+  if (is_unambiguous || !IsMariaDb(session)) return absl::OkStatus();
   ColumnTypes known = types->Of(table->table.name);
   const bool is_unchanged = types->is_current || (!known.empty() && !known.contains(kAltered));
   if (!AddTypes(known, table) || !is_unchanged) {
@@ -221,22 +228,6 @@ absl::Status FindTypes(const Description& description, TableTypes* types, MYSQL*
 }
 
 }  // namespace
-
-uint64_t ReadPacked(ByteReader* reader) {
-  const uint64_t first = reader->Read<uint8_t>();
-  switch (first) {
-    case 252:
-      return reader->Read<uint16_t>();
-    case 253: {
-      const uint64_t low = reader->Read<uint16_t>();
-      return low | uint64_t{reader->Read<uint8_t>()} << 16;
-    }
-    case 254:
-      return reader->Read<uint64_t>();
-    default:
-      return first;
-  }
-}
 
 std::string NameOfTable(std::string_view description) {
   const Description split = Split(description);
@@ -268,7 +259,8 @@ absl::StatusOr<BinlogTable> ReadTable(std::string_view bytes, TableTypes* types,
   for (std::size_t i = 0; i < numbers.size() && i / 8 < signs.size(); ++i) {
     numbers[i]->is_unsigned = (signs[i / 8] & 0x80 >> i % 8) != 0;
   }
-  ReadCollations(fields[DEFAULT_CHARSET], fields[COLUMN_CHARSET], Select(&table.columns, IsText));
+  ReadCollations(fields[DEFAULT_CHARSET], fields[COLUMN_CHARSET],
+                 Select(&table.columns, IsMariaDb(session) ? IsMariaDbText : IsMysqlText));
   ReadCollations(fields[ENUM_AND_SET_DEFAULT_CHARSET], fields[ENUM_AND_SET_COLUMN_CHARSET],
                  Select(&table.columns, HasNames));
   EVENTLOG_RETURN_IF_ERROR(

@@ -4,8 +4,8 @@
 //   u8 type of each column | packed size, parameters of the types | bits: which may be null
 //   fields up to the end: u8 kind | packed size | content
 //
-// A packed number is one byte, or a u16, u24 or u64 after the byte 252, 253 or 254. libmariadb has
-// its own parser for the trailing fields, but that parser does not handle all collations.
+// libmariadb has its own parser for the trailing fields, but that parser does not handle all
+// collations.
 #pragma once
 
 #include <cstddef>
@@ -23,9 +23,10 @@
 
 namespace eventlog::inline v1::mysql {
 
-// Type codes of COMPRESSED columns. libmariadb has no names for them.
+// Type codes of MariaDB's COMPRESSED columns and MySQL's VECTOR. libmariadb has no names for them.
 inline constexpr int kBlobCompressed = 140;
 inline constexpr int kVarcharCompressed = 141;
+inline constexpr int kVector = 242;
 
 struct BinlogColumn {
   int type = 0;  // an enum_field_types value; ENUM and SET columns have their own type, not STRING
@@ -50,8 +51,6 @@ struct BinlogTable {
   // In a system-versioned table, the column that distinguishes current rows from history rows.
   std::optional<std::size_t> row_end = {};
 };
-
-uint64_t ReadPacked(internal::ByteReader* reader);
 
 // Returns the table name in a table map event, such as "shop.orders", or an empty string if the
 // event is malformed.

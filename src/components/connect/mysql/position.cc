@@ -1,6 +1,5 @@
 #include "connect/mysql/position.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -8,9 +7,6 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"
-#include "absl/strings/numbers.h"
-#include "absl/strings/str_split.h"
-#include "base/text.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "text/hex.h"
@@ -41,50 +37,15 @@ std::optional<TableTypes> TypesOf(const Json& position) {
 }
 
 absl::Status InvalidPosition(std::string_view text) {
-  return absl::DataLossError(fmt::format("invalid MariaDB position: {}", text));
+  return absl::DataLossError(fmt::format("invalid binlog position: {}", text));
 }
 
 }  // namespace
 
-std::string Gtid::ToText() const { return fmt::format("{}-{}-{}", domain, server, sequence); }
-
-absl::StatusOr<Gtid> Gtid::FromText(std::string_view text) {
-  const std::vector<std::string> parts = absl::StrSplit(internal::ToAbsl(text), '-');
-  Gtid gtid;
-  if (parts.size() != 3 || !absl::SimpleAtoi(parts[0], &gtid.domain) ||
-      !absl::SimpleAtoi(parts[1], &gtid.server) || !absl::SimpleAtoi(parts[2], &gtid.sequence)) {
-    return InvalidPosition(text);
-  }
-  return gtid;
-}
-
-std::string GtidState::ToText() const {
-  std::string text;
-  for (const auto& [domain, gtid] : last_) text += (text.empty() ? "" : ",") + gtid.ToText();
-  return text;
-}
-
-absl::StatusOr<GtidState> GtidState::FromText(std::string_view text) {
-  GtidState state;
-  for (const absl::string_view part :
-       absl::StrSplit(internal::ToAbsl(text), ',', absl::SkipEmpty())) {
-    EVENTLOG_ASSIGN_OR_RETURN(const Gtid gtid, Gtid::FromText(internal::ToStd(part)));
-    state.Add(gtid);
-  }
-  return state;
-}
-
-bool GtidState::Covers(const GtidState& other) const {
-  return std::all_of(other.last_.begin(), other.last_.end(), [this](const auto& theirs) {
-    const auto ours = last_.find(theirs.first);
-    return ours != last_.end() && ours->second.sequence >= theirs.second.sequence;
-  });
-}
-
 std::string Position::ToText() const {
   Json json = {{"state", state.ToText()}};
   if (transaction.has_value()) {
-    json["gtid"] = transaction->gtid.ToText();
+    json["gtid"] = IdToText(transaction->id);
     json["time"] = transaction->time_s;
     if (transaction->changes != kAllChanges) json["changes"] = transaction->changes;
   }
@@ -117,11 +78,11 @@ absl::StatusOr<Position> Position::FromText(std::string_view text) {
   };
   Position position;
   EVENTLOG_ASSIGN_OR_RETURN(position.state,
-                            GtidState::FromText(text_of(json.value("state", Json()))));
+                            BinlogState::FromText(text_of(json.value("state", Json()))));
   if (json.contains("gtid")) {
-    EVENTLOG_ASSIGN_OR_RETURN(const Gtid gtid, Gtid::FromText(text_of(json["gtid"])));
+    EVENTLOG_ASSIGN_OR_RETURN(const TransactionId id, IdFromText(text_of(json["gtid"])));
     position.transaction =
-        PartOfTransaction{gtid, number_of("time", 0), number_of("changes", kAllChanges)};
+        PartOfTransaction{id, number_of("time", 0), number_of("changes", kAllChanges)};
   }
   if (json.contains("table")) {
     SnapshotPosition& place = position.snapshot.emplace();

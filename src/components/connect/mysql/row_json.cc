@@ -6,6 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "base/text.h"
+#include "connect/mysql/encodings.h"
 #include "fmt/format.h"
 #include "text/escape.h"
 
@@ -48,6 +49,13 @@ std::string BytesToJson(std::string_view bytes) {
   return fmt::format("\"{}\"", absl::Base64Escape(internal::ToAbsl(bytes)));
 }
 
+std::string IntegerToJson(std::string_view bytes, bool is_unsigned) {
+  const uint64_t number = LittleEndian(bytes);
+  if (is_unsigned || bytes.empty()) return fmt::format("{}", number);
+  const std::size_t unused = 64 - 8 * bytes.size();
+  return fmt::format("{}", static_cast<int64_t>(number << unused) >> unused);
+}
+
 std::string NumberToJson(std::string_view digits) {
   const bool is_negative = digits.starts_with('-');
   if (is_negative) digits.remove_prefix(1);
@@ -59,9 +67,7 @@ std::string FloatToJson(float number) { return fmt::format("{}", number); }
 std::string DoubleToJson(double number) { return fmt::format("{}", number); }
 
 std::string BitsToJson(std::string_view big_endian) {
-  uint64_t number = 0;
-  for (const char byte : big_endian) number = number << 8 | static_cast<unsigned char>(byte);
-  return fmt::format("{}", number);
+  return fmt::format("{}", BigEndian(big_endian));
 }
 
 std::string DateTimeToJson(std::string_view text) {

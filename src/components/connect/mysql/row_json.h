@@ -1,4 +1,4 @@
-// Formats MariaDB rows as JSON. A value gets the same JSON text whether it was read from the binlog
+// Formats rows as JSON. A value gets the same JSON text whether it was read from the binlog
 // or from a query result.
 #pragma once
 
@@ -26,13 +26,14 @@ std::string RowToJson(const Table& table, const Row& row);
 std::optional<std::string> KeyToJson(const Table& table, const Row& row);
 
 std::string TextToJson(std::string_view utf8);
-std::string BytesToJson(std::string_view bytes);  // base64
-// Converts a number as MariaDB prints it, possibly with leading zeros from ZEROFILL.
+std::string BytesToJson(std::string_view bytes);                      // base64
+std::string IntegerToJson(std::string_view bytes, bool is_unsigned);  // little-endian
+// Converts a number as the server prints it, possibly with leading zeros from ZEROFILL.
 std::string NumberToJson(std::string_view digits);
 std::string FloatToJson(float number);
 std::string DoubleToJson(double number);
 std::string BitsToJson(std::string_view big_endian);  // as an integer
-// These functions convert times as MariaDB prints them: "2026-12-21 09:30:00.5".
+// These functions convert times as the server prints them: "2026-12-21 09:30:00.5".
 std::string DateTimeToJson(std::string_view text);
 std::string TimestampToJson(std::string_view utc);
 

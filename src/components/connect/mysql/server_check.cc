@@ -28,7 +28,47 @@ absl::Status CheckFormat(MYSQL* session) {
       has[0].value_or(""), has[1].value_or(""), has[2].value_or(""), has[3].value_or("")));
 }
 
-absl::Status CheckReplication(MYSQL* session) {
+absl::StatusOr<TextRows> BinlogStatus(MYSQL* session) {
+  return Query(session, IsMariaDb(session) ? "SHOW MASTER STATUS" : "SHOW BINARY LOG STATUS");
+}
+
+absl::StatusOr<BinlogEnd> FindMysqlEnd(MYSQL* session, const BinlogState* like) {
+  EVENTLOG_ASSIGN_OR_RETURN(const TextRows settings,
+                            Query(session,
+                                  "SELECT @@global.gtid_mode, @@global.gtid_executed, "
+                                  "@@global.server_uuid, @@global.log_replica_updates"));
+  const auto& has = settings[0];
+  std::string text = "gtids:" + has[1].value_or("");
+  if (like == nullptr ? has[0] != "ON" : like->As<BinlogState::InFile>() != nullptr) {
+    EVENTLOG_ASSIGN_OR_RETURN(const TextRows status, BinlogStatus(session));
+    if (status.empty()) return absl::FailedPreconditionError("the server needs log_bin");
+    text = fmt::format("file:{}:{}:{}", has[2].value_or(""), status[0][0].value_or(""),
+                       status[0][1].value_or(""));
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(BinlogState state, BinlogState::FromText(text));
+  if (has[3] == "1") return BinlogEnd{std::move(state)};
+  EVENTLOG_ASSIGN_OR_RETURN(const TextRows primaries, Query(session, "SHOW REPLICA STATUS"));
+  return BinlogEnd{std::move(state), primaries.empty() ? "" : "replica"};
+}
+
+absl::Status CheckMysql(MYSQL* session) {
+  constexpr unsigned long kFirstVersion = 80400;
+  if (mysql_get_server_version(session) < kFirstVersion) {
+    return absl::FailedPreconditionError(
+        fmt::format("the server must be MariaDB, or MySQL 8.4 or later; it is {}",
+                    mysql_get_server_info(session)));
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(const TextRows rows,
+                            Query(session, "SELECT @@global.binlog_row_value_options"));
+  if (rows[0][0] != "") {
+    return absl::FailedPreconditionError("the server needs binlog_row_value_options=''; it has " +
+                                         rows[0][0].value_or(""));
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(const BinlogEnd end, FindMysqlEnd(session, nullptr));
+  return end.unlogged_state.empty() ? absl::OkStatus() : UnloggedReplicaError(session);
+}
+
+absl::Status CheckMariaDb(MYSQL* session) {
   EVENTLOG_ASSIGN_OR_RETURN(
       const TextRows rows,
       Query(session,
@@ -39,9 +79,7 @@ absl::Status CheckReplication(MYSQL* session) {
   const auto& has = rows[0];
   const bool gets_changes = has[1].value_or("0") != "0" || has[2] == "ON";
   if (has[0] == "1" || !gets_changes) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "the server is a replica or a cluster node that does not write replicated changes to its "
-      "binlog: it needs log_slave_updates=ON");
+  return UnloggedReplicaError(session);
 }
 
 // Returns the captured databases, including those that a pattern such as "shop.*" names but that
@@ -65,7 +103,7 @@ absl::StatusOr<std::set<std::string>> FindDatabases(const std::vector<std::strin
 }
 
 absl::Status CheckFilters(const std::vector<std::string>& tables, MYSQL* session) {
-  EVENTLOG_ASSIGN_OR_RETURN(const TextRows rows, Query(session, "SHOW MASTER STATUS"));
+  EVENTLOG_ASSIGN_OR_RETURN(const TextRows rows, BinlogStatus(session));
   if (rows.empty()) return absl::OkStatus();
   const auto list = [&](std::size_t column) -> std::set<std::string> {
     return absl::StrSplit(rows[0][column].value_or(""), ',', absl::SkipEmpty());
@@ -87,16 +125,24 @@ absl::Status CheckFilters(const std::vector<std::string>& tables, MYSQL* session
 
 absl::Status CheckServer(const std::vector<std::string>& tables, MYSQL* session) {
   EVENTLOG_RETURN_IF_ERROR(CheckFormat(session));
-  EVENTLOG_RETURN_IF_ERROR(CheckReplication(session));
+  EVENTLOG_RETURN_IF_ERROR(IsMariaDb(session) ? CheckMariaDb(session) : CheckMysql(session));
   return CheckFilters(tables, session);
 }
 
-absl::StatusOr<BinlogEnd> FindEnd(MYSQL* session) {
+absl::Status UnloggedReplicaError(MYSQL* session) {
+  return absl::FailedPreconditionError(
+      fmt::format("the server is a replica or a cluster node that does not write replicated "
+                  "changes to its binlog: it needs log_{}_updates=ON",
+                  IsMariaDb(session) ? "slave" : "replica"));
+}
+
+absl::StatusOr<BinlogEnd> FindEnd(MYSQL* session, const BinlogState* like) {
+  if (!IsMariaDb(session)) return FindMysqlEnd(session, like);
   EVENTLOG_ASSIGN_OR_RETURN(const TextRows rows,
                             Query(session,
                                   "SELECT @@global.gtid_binlog_pos, "
                                   "IF(@@global.log_slave_updates, '', @@global.gtid_slave_pos)"));
-  EVENTLOG_ASSIGN_OR_RETURN(GtidState state, GtidState::FromText(rows[0][0].value_or("")));
+  EVENTLOG_ASSIGN_OR_RETURN(BinlogState state, BinlogState::FromText(rows[0][0].value_or("")));
   return BinlogEnd{std::move(state), rows[0][1].value_or("")};
 }
 

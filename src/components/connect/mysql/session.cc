@@ -8,6 +8,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_replace.h"
+#include "base/assert.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "eventlog/status_macros.h"
@@ -21,6 +22,8 @@ namespace {
 constexpr unsigned kConnectSeconds = 5;
 constexpr unsigned kIoTimeoutSeconds = 60;
 
+enum class Security { kPlaintext, kTlsAsByDefault, kVerifiedTls };
+
 Session NewSession() {
   static std::once_flag once;
   std::call_once(once, [] { mysql_server_init(0, nullptr, nullptr); });
@@ -31,7 +34,7 @@ const char* OrNull(const std::string& text) { return text.empty() ? nullptr : te
 
 // Sets the timeouts, character set and TLS options. Also disables LOAD DATA LOCAL, which would let
 // the server request files from this machine.
-void SetOptions(MYSQL* session, const TlsOptions& tls) {
+void SetOptions(MYSQL* session, const TlsOptions& tls, Security security) {
   constexpr unsigned kNoFiles = 0;
   constexpr my_bool kNo = 0;
   constexpr my_bool kYes = 1;
@@ -40,17 +43,29 @@ void SetOptions(MYSQL* session, const TlsOptions& tls) {
   mysql_options(session, MYSQL_OPT_READ_TIMEOUT, &kIoTimeoutSeconds);
   mysql_options(session, MYSQL_OPT_WRITE_TIMEOUT, &kIoTimeoutSeconds);
   mysql_options(session, MYSQL_SET_CHARSET_NAME, "utf8mb4");
-  if (tls.ca_file.empty()) {
-    // No CA file is configured, so turn off certificate verification. By default, libmariadb 3.4
-    // and later require a certificate that this machine trusts.
-    mysql_options(session, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &kNo);
-    return;
+  const my_bool* const uses_tls = security == Security::kPlaintext ? &kNo : &kYes;
+  mysql_options(session, MYSQL_OPT_SSL_ENFORCE, uses_tls);
+  // Since libmariadb 3.4, verification is the default, and implies TLS.
+  if (security != Security::kTlsAsByDefault) {
+    mysql_options(session, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, uses_tls);
   }
-  mysql_options(session, MYSQL_OPT_SSL_ENFORCE, &kYes);
-  mysql_options(session, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &kYes);
+  if (tls.ca_file.empty()) return;
   mysql_options(session, MYSQL_OPT_SSL_CA, tls.ca_file.c_str());
   mysql_options(session, MYSQL_OPT_SSL_CERT, OrNull(tls.certificate_file));
   mysql_options(session, MYSQL_OPT_SSL_KEY, OrNull(tls.private_key_file));
+}
+
+// The session has an error if that fails.
+Session TryToConnect(const MysqlSourceOptions& options, const std::string& password,
+                     Security security) {
+  Session session = NewSession();
+  EVENTLOG_ASSERT(session != nullptr);
+  SetOptions(session.get(), options.tls, security);
+  const bool is_socket = options.host.starts_with('/');
+  mysql_real_connect(session.get(), is_socket ? nullptr : options.host.c_str(),
+                     options.user.c_str(), password.c_str(), nullptr, options.port,
+                     is_socket ? options.host.c_str() : nullptr, 0);
+  return session;
 }
 
 }  // namespace
@@ -60,30 +75,41 @@ absl::StatusOr<Session> Connect(const MysqlSourceOptions& options) {
   if (!options.password_file.empty()) {
     EVENTLOG_ASSIGN_OR_RETURN(password, internal::ReadSecret(options.password_file));
   }
-  Session session = NewSession();
-  if (session == nullptr)
-    return absl::ResourceExhaustedError("cannot allocate a MariaDB connection");
-  SetOptions(session.get(), options.tls);
   const bool is_socket = options.host.starts_with('/');
-  if (mysql_real_connect(session.get(), is_socket ? nullptr : options.host.c_str(),
-                         options.user.c_str(), password.c_str(), nullptr, options.port,
-                         is_socket ? options.host.c_str() : nullptr, 0) == nullptr) {
+  const bool needs_tls = !options.tls.ca_file.empty();
+  const bool tries_tls = needs_tls || !(is_socket || options.insecure_plaintext);
+  // Only verification makes libmariadb 3.3 stop if the server offers no TLS. Otherwise it would
+  // believe that the connection is encrypted, and send MySQL the password itself.
+  Session session =
+      TryToConnect(options, password, tries_tls ? Security::kVerifiedTls : Security::kPlaintext);
+  const auto has_tls_failed = [&] {
+    return !needs_tls && mysql_errno(session.get()) == CR_SSL_CONNECTION_ERROR;
+  };
+  if (has_tls_failed()) {
+    const bool is_offered = (session->server_capabilities & CLIENT_SSL) != 0;
+    session = TryToConnect(options, password,
+                           is_offered ? Security::kTlsAsByDefault : Security::kPlaintext);
+  }
+  if (mysql_errno(session.get()) != 0) {
     return internal::Annotate(
         ErrorOf(session.get()),
-        is_socket ? options.host : fmt::format("{}:{}", options.host, options.port));
+        is_socket ? options.host
+                  : fmt::format("{}:{}{}", options.host, options.port,
+                                has_tls_failed() ? " (set tls_ca, or insecure_plaintext)" : ""));
   }
-  if (mariadb_connection(session.get()) == 0) {
-    return absl::FailedPreconditionError(fmt::format(
-        "{} is not a MariaDB server: the binlog format of MySQL is not supported", options.host));
-  }
-  EVENTLOG_RETURN_IF_ERROR(Execute(session.get(), "SET time_zone = '+00:00'"));
+  // A global sql_mode could pad CHAR values, and these defaults could truncate a snapshot.
+  EVENTLOG_RETURN_IF_ERROR(
+      Execute(session.get(),
+              fmt::format("SET time_zone = '+00:00', sql_mode = '', sql_select_limit = {}, {} = 0",
+                          UINT64_MAX,
+                          IsMariaDb(session.get()) ? "max_statement_time" : "max_execution_time")));
   return session;
 }
 
 absl::Status ErrorOf(MYSQL* session) {
   const unsigned number = mysql_errno(session);
-  if (number == 0) return absl::UnavailableError("MariaDB has closed the connection");
-  std::string message = fmt::format("MariaDB: {} ({})", mysql_error(session), number);
+  if (number == 0) return absl::UnavailableError("the database has closed the connection");
+  std::string message = fmt::format("{} (error {})", mysql_error(session), number);
   text::ShowControls(0, &message);
   std::replace(message.begin(), message.end(), '\n', ' ');
   switch (number) {

@@ -1,4 +1,4 @@
-// Connections to MariaDB, using libmariadb.
+// Connections to MySQL and MariaDB, using libmariadb.
 #pragma once
 
 #include <mysql.h>
@@ -20,9 +20,11 @@ struct CloseSession {
 };
 using Session = std::unique_ptr<MYSQL, CloseSession>;
 
-// Opens a session that uses UTF-8 and the UTC time zone. Fails with FailedPrecondition if the
-// server is not MariaDB. Other errors come from ErrorOf or from reading the password file.
+// Opens a session that uses UTF-8 and the UTC time zone. Errors come from ErrorOf or from reading
+// the password file.
 absl::StatusOr<Session> Connect(const MysqlSourceOptions& options);
+
+inline bool IsMariaDb(MYSQL* session) { return mariadb_connection(session) != 0; }
 
 // Returns the last error of a session, with one of these codes:
 // - PermissionDenied: the user name or password is wrong, or a privilege is missing.
@@ -36,7 +38,7 @@ absl::Status Execute(MYSQL* session, const std::string& statement);
 using TextRows = std::vector<std::vector<std::optional<std::string>>>;
 absl::StatusOr<TextRows> Query(MYSQL* session, const std::string& statement);
 
-// Whether `name` ("database.table") is a MariaDB system table. Wildcards in the option `tables`
+// Whether `name` ("database.table") is a system table. Wildcards in the option `tables`
 // never match system tables.
 bool IsSystemTable(std::string_view name);
 

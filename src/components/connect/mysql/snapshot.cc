@@ -11,7 +11,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/text.h"
-#include "connect/mysql/binlog.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 
@@ -32,8 +31,9 @@ bool IsNumberType(std::string_view type) {
 }
 bool IsBytesType(std::string_view type) {
   constexpr std::string_view kTypes[] = {
-      kBytes,       "geometry",        "point",        "linestring",        "polygon",
-      "multipoint", "multilinestring", "multipolygon", "geometrycollection"};
+      kBytes,       "geometry",        "point",        "linestring",         "polygon",
+      "multipoint", "multilinestring", "multipolygon", "geometrycollection", "geomcollection",
+      "vector"};
   return IsOneOf(type, kTypes);
 }
 
@@ -49,14 +49,14 @@ std::string ValueToJson(std::string_view type, std::string_view text) {
   return TextToJson(text);
 }
 
-// Returns the SELECT expression for a column. A FLOAT is cast to DOUBLE, because MariaDB prints a
-// FLOAT with only six digits but a DOUBLE with full precision.
+// Returns the SELECT expression for a column. A FLOAT is cast to DOUBLE, because the server prints
+// a FLOAT with only six digits but a DOUBLE with full precision.
 std::string SelectedColumn(std::string_view type, std::string_view name) {
   return type == "float" ? fmt::format("CAST({} AS DOUBLE)", QuotedName(name)) : QuotedName(name);
 }
 
-// Returns the ORDER BY expression for a key column. MariaDB sorts ENUM and SET values by number but
-// compares them by name, so they are cast to text to make both orders agree.
+// Returns the ORDER BY expression for a key column. The server sorts ENUM and SET values by number
+// but compares them by name, so they are cast to text to make both orders agree.
 std::string SortedColumn(std::string_view type, std::string_view name) {
   return type == "enum" || type == "set" ? fmt::format("CAST({} AS CHAR)", QuotedName(name))
                                          : QuotedName(name);
@@ -106,29 +106,6 @@ absl::Status CheckVersions(const TableName& name, MYSQL* session) {
                   name.ToText()));
 }
 
-absl::StatusOr<GtidState> BeginSnapshot(MYSQL* session) {
-  // Keep the server from closing the connection when slow writes to the log delay our reads.
-  EVENTLOG_RETURN_IF_ERROR(Execute(session, "SET net_write_timeout = 3600"));
-  EVENTLOG_RETURN_IF_ERROR(
-      Execute(session, "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
-  EVENTLOG_RETURN_IF_ERROR(Execute(session, "START TRANSACTION WITH CONSISTENT SNAPSHOT"));
-  EVENTLOG_ASSIGN_OR_RETURN(const TextRows position,
-                            Query(session,
-                                  "SHOW STATUS WHERE Variable_name IN ('Binlog_snapshot_file', "
-                                  "'Binlog_snapshot_position')"));
-  if (position.size() != 2)
-    return absl::InternalError("the server did not report the binlog position of the snapshot");
-  EVENTLOG_ASSIGN_OR_RETURN(const TextRows state,
-                            Query(session, fmt::format("SELECT BINLOG_GTID_POS({}, {})",
-                                                       QuotedText(position[0][1].value_or("")),
-                                                       position[1][1].value_or("0"))));
-  if (!state[0][0].has_value())
-    return absl::UnavailableError(
-        "cannot find the GTID of the snapshot: the binlog file has changed");
-  EVENTLOG_RETURN_IF_ERROR(Execute(session, "SAVEPOINT eventlog"));
-  return GtidState::FromText(*state[0][0]);
-}
-
 }  // namespace
 
 absl::StatusOr<std::vector<TableName>> FindTables(MYSQL* session,
@@ -160,19 +137,19 @@ absl::StatusOr<std::vector<TableName>> FindTables(MYSQL* session,
 absl::StatusOr<std::unique_ptr<Snapshot>> Snapshot::Open(const MysqlSourceOptions& options,
                                                          const internal::Subscription& tables,
                                                          const SnapshotPosition* position,
-                                                         GtidState* state, TableTypes* types) {
+                                                         BinlogState* state, TableTypes* types) {
   std::unique_ptr<Snapshot> snapshot(new Snapshot());
   EVENTLOG_ASSIGN_OR_RETURN(snapshot->session_, Connect(options));
-  EVENTLOG_ASSIGN_OR_RETURN(const GtidState now, BeginSnapshot(snapshot->session_.get()));
+  EVENTLOG_ASSIGN_OR_RETURN(const SnapshotPoint now,
+                            BeginSnapshot(snapshot->session_.get(), *state));
   EVENTLOG_ASSIGN_OR_RETURN(snapshot->tables_, FindTables(snapshot->session_.get(), tables));
   auto& left = snapshot->tables_;
   std::reverse(left.begin(), left.end());
-  if (position == nullptr) {
-    *state = now;
-    return snapshot;
+  if (position == nullptr) *state = now.seen;
+  while (position != nullptr && !left.empty() && left.back().ToText() < position->table) {
+    left.pop_back();
   }
-  while (!left.empty() && left.back().ToText() < position->table) left.pop_back();
-  if (!left.empty() && left.back().ToText() == position->table) {
+  if (position != nullptr && !left.empty() && left.back().ToText() == position->table) {
     if (position->key.empty()) left.pop_back();
     snapshot->resume_after_ = position->key;
   }
@@ -187,34 +164,42 @@ Snapshot::~Snapshot() {
 }
 
 absl::Status Snapshot::SkipChanged(const MysqlSourceOptions& options,
-                                   const internal::Subscription& tables, const GtidState& from,
-                                   const GtidState& to, TableTypes* types) {
-  if (from.Covers(to)) return absl::OkStatus();
+                                   const internal::Subscription& tables, const BinlogState& from,
+                                   const SnapshotPoint& to, TableTypes* types) {
+  using Kind = BinlogEvent::Kind;
+  if (from.Covers(to.limit)) return absl::OkStatus();
   EVENTLOG_ASSIGN_OR_RETURN(const auto binlog,
                             Binlog::Open(options, tables, from, types, session_.get()));
-  GtidState at = from;
-  Gtid gtid;
-  while (!at.Covers(to)) {
+  BinlogState at = from;
+  BinlogState next;  // after the current transaction
+  while (!at.Covers(to.limit)) {
     EVENTLOG_ASSIGN_OR_RETURN(const BinlogEvent event, binlog->Next());
-    switch (event.kind) {
-      case BinlogEvent::Kind::kNothing:
-        break;
-      case BinlogEvent::Kind::kBegin:
-        gtid = event.gtid;
-        break;
-      case BinlogEvent::Kind::kChange: {
-        if (event.before.has_value()) {
-          const auto made = changed_.find(IdOf(*event.table, *event.before));
-          if (made != changed_.end() && --made->second == 0) changed_.erase(made);
-        }
-        if (event.after.has_value()) ++changed_[IdOf(*event.table, *event.after)];
-        break;
-      }
-      case BinlogEvent::Kind::kEnd:
-        at.Add(gtid);
-        break;
+    if (event.kind == Kind::kBegin) (next = at).Add(event.id);
+    if (event.kind == Kind::kChange) {
+      EVENTLOG_RETURN_IF_ERROR(NoteChange(event, to.seen.Covers(next)));
     }
+    if (event.kind == Kind::kTruncate) {
+      std::erase_if(changed_,
+                    [&](const auto& row) { return row.first.starts_with(event.name + " {"); });
+    }
+    if (event.kind == Kind::kEnd) at = next;
   }
+  return absl::OkStatus();
+}
+
+absl::Status Snapshot::NoteChange(const BinlogEvent& change, bool is_seen) {
+  const Table& table = *change.table;
+  if (tables_.empty() || table.name < tables_.back().ToText()) return absl::OkStatus();
+  if (table.key.empty() && !is_seen) {
+    return absl::AbortedError(table.name +
+                              " has no primary key, and was changed while its snapshot began");
+  }
+  // A key identifies all versions of its row. Without one, only the last version is omitted.
+  if (table.key.empty() && change.before.has_value()) {
+    const auto made = changed_.find(IdOf(table, *change.before));
+    if (made != changed_.end() && --made->second == 0) changed_.erase(made);
+  }
+  if (change.after.has_value()) ++changed_[IdOf(table, *change.after)];
   return absl::OkStatus();
 }
 
@@ -256,7 +241,7 @@ absl::Status Snapshot::OpenTable(const TableName& name,
     for (const std::size_t i : table_.key) {
       key.push_back(SortedColumn(types_[i], table_.columns[i]));
     }
-    absl::StrAppend(&statement, " FORCE INDEX (PRIMARY)");
+    absl::StrAppend(&statement, " FORCE INDEX (", QuotedName(index_), ")");
     if (resume_after.size() == key.size()) {
       std::vector<std::string> values;
       for (std::size_t i = 0; i < key.size(); ++i) {
@@ -274,30 +259,51 @@ absl::Status Snapshot::OpenTable(const TableName& name,
 }
 
 absl::Status Snapshot::ReadColumns(const TableName& name) {
-  const std::string where = WhereIs(name);
   EVENTLOG_ASSIGN_OR_RETURN(
       const TextRows columns,
-      Query(session_.get(),
-            fmt::format("SELECT COLUMN_NAME, IF(CHARACTER_MAXIMUM_LENGTH IS NOT NULL "
-                        "AND CHARACTER_SET_NAME IS NULL, '{}', DATA_TYPE), GENERATION_EXPRESSION "
-                        "FROM information_schema.COLUMNS {} ORDER BY ORDINAL_POSITION",
-                        kBytes, where)));
-  EVENTLOG_ASSIGN_OR_RETURN(
-      const TextRows key,
-      Query(session_.get(), fmt::format("SELECT COLUMN_NAME FROM information_schema.STATISTICS {} "
-                                        "AND INDEX_NAME = 'PRIMARY' ORDER BY SEQ_IN_INDEX",
-                                        where)));
+      Query(
+          session_.get(),
+          fmt::format(
+              "SELECT COLUMN_NAME, IF(CHARACTER_MAXIMUM_LENGTH IS NOT NULL "
+              "AND CHARACTER_SET_NAME IS NULL, '{}', DATA_TYPE), GENERATION_EXPRESSION, COLUMN_KEY "
+              "FROM information_schema.COLUMNS {} ORDER BY ORDINAL_POSITION",
+              kBytes, WhereIs(name))));
   table_ = {.name = name.ToText()};
   types_.clear();
   for (const auto& column : columns) {
     table_.columns.push_back(column[0].value_or(""));
     types_.push_back(column[1].value_or(""));
   }
-  for (const auto& column : key) {
-    const auto found = std::find(table_.columns.begin(), table_.columns.end(), column[0]);
+  return ReadKey(name, columns);
+}
+
+// Without a primary key, the binlog reports a unique index of NOT NULL columns as the key, and its
+// columns are marked as "PRI".
+absl::Status Snapshot::ReadKey(const TableName& name, const TextRows& columns) {
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const TextRows parts,
+      Query(session_.get(),
+            fmt::format("SELECT INDEX_NAME, COLUMN_NAME FROM information_schema.STATISTICS {} "
+                        "AND NON_UNIQUE = 0 ORDER BY SEQ_IN_INDEX",
+                        WhereIs(name))));
+  std::map<std::string, std::vector<std::size_t>> indexes;
+  for (const auto& part : parts) {
+    const auto found = std::find(table_.columns.begin(), table_.columns.end(), part[1]);
     const auto i = static_cast<std::size_t>(found - table_.columns.begin());
     const bool is_of_row = i < columns.size() && columns[i][2] != "ROW END";
-    if (is_of_row) table_.key.push_back(i);
+    if (is_of_row) indexes[part[0].value_or("")].push_back(i);
+  }
+  std::vector<std::size_t> marked;
+  for (std::size_t i = 0; i < columns.size(); ++i) {
+    if (columns[i][3] == "PRI" && columns[i][2] != "ROW END") marked.push_back(i);
+  }
+  for (const auto& [index, key] : indexes) {
+    if (index == "PRIMARY" ||
+        (table_.key.empty() &&
+         std::is_permutation(key.begin(), key.end(), marked.begin(), marked.end()))) {
+      index_ = index;
+      table_.key = key;
+    }
   }
   return absl::OkStatus();
 }

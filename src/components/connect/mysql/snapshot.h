@@ -13,9 +13,11 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "connect/mysql/binlog.h"
 #include "connect/mysql/position.h"
 #include "connect/mysql/row_json.h"
 #include "connect/mysql/session.h"
+#include "connect/mysql/snapshot_point.h"
 #include "connect/mysql/table_types.h"
 #include "eventlog/mysql_source.h"
 #include "group/subscription.h"
@@ -38,7 +40,8 @@ absl::StatusOr<std::vector<TableName>> FindTables(MYSQL* session,
 // A snapshot reads the tables as of one point in time, which lasts only as long as the connection.
 // After a reconnect, the snapshot reads the remaining rows as of a later time, and omits rows that
 // have changed between the two times. Every returned row therefore existed at the original time,
-// and reading the binlog from that time yields every later change.
+// and reading the binlog from that time yields every later change. The same rule covers the
+// transactions that may or may not precede a snapshot of MySQL.
 class Snapshot {
  public:
   enum class Step { kRow, kEndOfTable, kEnd };
@@ -48,12 +51,12 @@ class Snapshot {
   Snapshot& operator=(const Snapshot&) = delete;
 
   // Resumes the snapshot that was taken at `*state`, after the row `position`. If `position` is
-  // null, starts a new snapshot and sets `*state`. See Binlog::Open for `types`, and FindTables for
-  // the errors.
+  // null, starts a new snapshot and sets `*state`, in the form that it has. See Binlog::Open for
+  // `types`, and FindTables for the errors.
   static absl::StatusOr<std::unique_ptr<Snapshot>> Open(const MysqlSourceOptions& options,
                                                         const internal::Subscription& tables,
                                                         const SnapshotPosition* position,
-                                                        GtidState* state, TableTypes* types);
+                                                        BinlogState* state, TableTypes* types);
 
   absl::StatusOr<Step> Next();
   // These accessors return the results of the last call of Next. A snapshot can resume in the
@@ -67,9 +70,12 @@ class Snapshot {
 
   Snapshot() = default;
   absl::Status SkipChanged(const MysqlSourceOptions& options, const internal::Subscription& tables,
-                           const GtidState& from, const GtidState& to, TableTypes* types);
+                           const BinlogState& from, const SnapshotPoint& to, TableTypes* types);
+  // Aborted: the effect on the snapshot is unknown, so another snapshot is needed.
+  absl::Status NoteChange(const BinlogEvent& change, bool is_seen);
   absl::Status OpenTable(const TableName& name, const std::vector<std::string>& resume_after);
   absl::Status ReadColumns(const TableName& name);
+  absl::Status ReadKey(const TableName& name, const TextRows& columns);
   void ReadRow(char** values);
 
   Session session_;
@@ -79,6 +85,7 @@ class Snapshot {
   std::map<std::string, int> changed_;
   Table table_;                     // the table being read
   std::vector<std::string> types_;  // column types of table_
+  std::string index_;               // the name of its key
   Result rows_{nullptr, &mysql_free_result};
   Row row_;
   std::vector<std::string> key_;  // key of row_, as text

@@ -19,8 +19,9 @@
 #include "base/mutex.h"
 #include "base/validation_errors.h"
 #include "connect/mysql/binlog.h"
+#include "connect/mysql/cascades.h"
+#include "connect/mysql/change_records.h"
 #include "connect/mysql/position.h"
-#include "connect/mysql/row_json.h"
 #include "connect/mysql/server_check.h"
 #include "connect/mysql/session.h"
 #include "connect/mysql/snapshot.h"
@@ -113,12 +114,14 @@ class Source final : public SourceTask {
                    "certificate_file and private_key_file must be set together");
     errors.Require(options_.tls.certificate_file.empty() || !options_.tls.ca_file.empty(),
                    "certificate_file requires ca_file");
+    errors.Require(!options_.insecure_plaintext || options_.tls.ca_file.empty(),
+                   "insecure_plaintext and ca_file exclude each other");
     errors.Require(std::all_of(options_.skip_transactions.begin(), options_.skip_transactions.end(),
                                [](const std::string& text) {
-                                 const auto state = GtidState::FromText(text);
-                                 return !text.empty() && state.ok() && state->ToText() == text;
+                                 const auto state = BinlogState::FromText(text);
+                                 return IdFromText(text).ok() || (!text.empty() && state.ok());
                                }),
-                   "skip_transactions must contain GTIDs such as 0-1-7");
+                   "skip_transactions must contain the IDs that errors show, such as 0-1-7");
     errors.Require(options_.max_write_bytes >= (int64_t{64} << 10) &&
                        options_.max_write_bytes <= (int64_t{64} << 20),
                    "max_write_bytes must be 64 KiB to 64 MiB");
@@ -130,12 +133,18 @@ class Source final : public SourceTask {
     batch_ = std::make_unique<Batch>(options_.max_write_bytes - kPositionBytes);
     EVENTLOG_ASSIGN_OR_RETURN(session_, Connect(options_));
     EVENTLOG_RETURN_IF_ERROR(CheckServer(options_.tables, session_.get()));
-    EVENTLOG_ASSIGN_OR_RETURN(const BinlogEnd end, FindEnd(session_.get()));
+    EVENTLOG_ASSIGN_OR_RETURN(const BinlogEnd end, FindEnd(session_.get(), nullptr));
     unlogged_state_ = end.unlogged_state;
     Position position = {.state = end.state};
     if (!text.empty()) {
       EVENTLOG_ASSIGN_OR_RETURN(position, Position::FromText(text));
     }
+    if ((position.state.As<BinlogState::Domains>() != nullptr) != IsMariaDb(session_.get())) {
+      return absl::FailedPreconditionError(
+          fmt::format("the connector cannot continue on another kind of server than before. {}",
+                      kStartOverHint));
+    }
+    EVENTLOG_RETURN_IF_ERROR(CheckCascades(/*is_new=*/text.empty()));
     if (position.types.has_value()) {
       types_ = *std::exchange(position.types, std::nullopt);
     } else {
@@ -155,8 +164,9 @@ class Source final : public SourceTask {
   absl::Status Poll(absl::Duration /*timeout*/, SourceRecords* out) override
       EVENTLOG_LOCKS(mutex_) {
     BeginCall();
-    if (snapshot_ != nullptr) return ReadRows(out);
-    return ReadChanges(out);
+    absl::Status status = snapshot_ != nullptr ? ReadRows(out) : ReadChanges(out);
+    out->warning = std::exchange(warning_, {});
+    return status;
   }
 
   void Stop() override {
@@ -191,15 +201,35 @@ class Source final : public SourceTask {
 
   absl::Status TakeMarked(SourceRecords* out) {
     batch_->TakeMarked(types_, out);
-    out->warning = std::exchange(warning_, {});
+    return absl::OkStatus();
+  }
+
+  void Warn(const std::string& warning) {
+    constexpr std::size_t kMaxWarningBytes = 2000;
+    if (warning_.size() > kMaxWarningBytes || warning_.find(warning) != std::string::npos) return;
+    warning_ += (warning_.empty() ? "" : ". ") + warning;
+  }
+
+  absl::Status CheckCascades(bool is_new) {
+    EVENTLOG_ASSIGN_OR_RETURN(const bool are_logged, LogsCascades(session_.get()));
+    misses_cascades_ = !are_logged && !options_.allow_cascades;
+    if (!misses_cascades_) return absl::OkStatus();
+    EVENTLOG_ASSIGN_OR_RETURN(const auto tables, FindCascades(session_.get(), tables_));
+    if (tables.empty()) return absl::OkStatus();
+    if (is_new) return absl::FailedPreconditionError(CascadeMessage(tables));
+    Warn(CascadeMessage(tables));
     return absl::OkStatus();
   }
 
   // --- initial snapshot
 
   absl::Status OpenSnapshot(const SnapshotPosition* place) {
-    EVENTLOG_ASSIGN_OR_RETURN(snapshot_,
-                              Snapshot::Open(options_, tables_, place, &state_, &types_));
+    constexpr int kMaxAttempts = 20;
+    auto opened = Snapshot::Open(options_, tables_, place, &state_, &types_);
+    for (int i = 1; i < kMaxAttempts && absl::IsAborted(opened.status()); ++i) {
+      opened = Snapshot::Open(options_, tables_, place, &state_, &types_);
+    }
+    EVENTLOG_ASSIGN_OR_RETURN(snapshot_, WithPurgeHint(std::move(opened)));
     return absl::OkStatus();
   }
 
@@ -217,9 +247,8 @@ class Source final : public SourceTask {
           Mark({.state = state_, .snapshot = snapshot_->position()});
           continue;
         }
-        const Table& table = snapshot_->table();
-        const Row& row = snapshot_->row();
-        next_.push_back(NewRecord(table, KeyToJson(table, row), RowToJson(table, row), "r"));
+        next_.push_back(
+            SnapshotRecord(options_.topic_prefix, snapshot_->table(), snapshot_->row()));
       }
       if (!batch_->Fits(next_)) {
         if (batch_->has_mark()) break;
@@ -238,36 +267,39 @@ class Source final : public SourceTask {
   // --- binlog changes
 
   // Opens the binlog at `position`. Rereads the last transaction that the log has stored, to verify
-  // that the server still has the same transaction under that GTID.
+  // that the server still has the same transaction under that ID.
   absl::Status Follow(const Position& position) EVENTLOG_LOCKS(mutex_) {
     const auto& last = position.transaction;
     state_ = position.state;
-    GtidState known = state_;
-    if (last.has_value()) known.Add(last->gtid);
-    EVENTLOG_ASSIGN_OR_RETURN(const BinlogEnd end, FindEnd(session_.get()));
+    BinlogState known = state_;
+    if (last.has_value()) known.Add(last->id);
+    EVENTLOG_ASSIGN_OR_RETURN(const BinlogEnd end, FindEnd(session_.get(), &state_));
     if (!end.state.Covers(known)) return RestoredError(known);
     EVENTLOG_RETURN_IF_ERROR(OpenBinlog());
     if (!last.has_value()) return absl::OkStatus();
     absl::StatusOr<BinlogEvent> event = NextEvent();
     while (event.ok() && event->kind == BinlogEvent::Kind::kNothing) event = NextEvent();
-    if (absl::IsOutOfRange(event.status()) && last->changes == kAllChanges) {
-      // The binlog with that transaction was purged, but the later ones may still exist.
+    // After a failover, MySQL may first send transactions that only the new server has.
+    const bool is_elsewhere =
+        event.ok() && std::holds_alternative<MysqlGtid>(event->id) && event->id != last->id;
+    if ((absl::IsOutOfRange(event.status()) || is_elsewhere) && last->changes == kAllChanges) {
+      // If the binlog with that transaction was purged, the later ones may still exist.
       state_ = known;
       return OpenBinlog();
     }
     EVENTLOG_RETURN_IF_ERROR(event.status());
-    if (event->gtid != last->gtid || event->time_s != last->time_s) return RestoredError(known);
-    transaction_ = {last->gtid, last->time_s, 0};
+    if (event->id != last->id || event->time_s != last->time_s) return RestoredError(known);
+    transaction_ = {last->id, last->time_s, 0};
     skip_ = last->changes;
     if (skip_ == kAllChanges) binlog_->SkipTransaction();
     return absl::OkStatus();
   }
 
-  static absl::Status RestoredError(const GtidState& known) {
+  static absl::Status RestoredError(const BinlogState& known) {
     return absl::FailedPreconditionError(
         fmt::format("the log contains changes up to transaction {}, which this database does not "
                     "have: the database was restored from a backup, lost its last transactions in "
-                    "a crash, or is a lagging replica. {}",
+                    "a crash, or is a lagging replica or another server. {}",
                     known.ToText(), kStartOverHint));
   }
 
@@ -279,11 +311,13 @@ class Source final : public SourceTask {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<BinlogEvent> NextEvent() {
-    auto event = binlog_->Next();
-    if (!absl::IsOutOfRange(event.status())) return event;
+  absl::StatusOr<BinlogEvent> NextEvent() { return WithPurgeHint(binlog_->Next()); }
+
+  template <typename T>
+  absl::StatusOr<T> WithPurgeHint(absl::StatusOr<T> result) const {
+    if (!absl::IsOutOfRange(result.status())) return result;
     return internal::Annotate(
-        event.status(),
+        result.status(),
         fmt::format(
             "the server has deleted binlogs that were not read yet, after transaction {}. {}",
             state_.ToText(), kStartOverHint));
@@ -307,17 +341,17 @@ class Source final : public SourceTask {
             continue;
           }
           case BinlogEvent::Kind::kBegin:
-            transaction_ = {event->gtid, event->time_s, 0};
+            transaction_ = {event->id, event->time_s, 0};
+            continue;
+          case BinlogEvent::Kind::kRewrite:
+          case BinlogEvent::Kind::kCascade:
+            WarnOf(*event);
             continue;
           case BinlogEvent::Kind::kChange:
+          case BinlogEvent::Kind::kTruncate:
             if (skip_ == 0) {
-              next_ = RecordsOf(*event);
-              if (!event->untyped.empty()) {
-                warning_ = fmt::format(
-                    "{} was dropped or renamed before its column types were read: {} may be UUID "
-                    "or INET values",
-                    event->table->name, absl::StrJoin(event->untyped, ", "));
-              }
+              next_ = ChangeRecords(options_.topic_prefix, *event, transaction_);
+              WarnOf(*event);
               break;
             }
             --skip_;
@@ -332,7 +366,9 @@ class Source final : public SourceTask {
         }
       }
       if (!batch_->Fits(next_)) {
-        if (!batch_->has_mark()) Mark({.state = state_, .transaction = transaction_});
+        if (batch_->has_mark()) break;
+        EVENTLOG_RETURN_IF_ERROR(binlog_->CheckCommitted());
+        Mark({.state = state_, .transaction = transaction_});
         break;
       }
       batch_->Add(std::exchange(next_, {}));
@@ -341,13 +377,27 @@ class Source final : public SourceTask {
     return TakeMarked(out);
   }
 
+  void WarnOf(const BinlogEvent& event) {
+    if (event.kind == BinlogEvent::Kind::kRewrite) {
+      Warn(
+          fmt::format("transaction {} has renamed or dropped {}, or replaced its partitions, "
+                      "without row events",
+                      IdToText(transaction_.id), event.name));
+    } else if (event.kind == BinlogEvent::Kind::kCascade && misses_cascades_) {
+      Warn(CascadeMessage({event.name}));
+    } else if (!event.untyped.empty()) {
+      Warn(fmt::format(
+          "{} was dropped or renamed before its column types were read: {} may be UUID or INET "
+          "values",
+          event.table->name, absl::StrJoin(event.untyped, ", ")));
+    }
+  }
+
   // Whether the last transaction that was read is the last one in the binlog.
   absl::StatusOr<bool> IsCaughtUp() {
-    EVENTLOG_ASSIGN_OR_RETURN(const BinlogEnd end, FindEnd(session_.get()));
+    EVENTLOG_ASSIGN_OR_RETURN(const BinlogEnd end, FindEnd(session_.get(), &state_));
     if (end.unlogged_state == unlogged_state_) return state_.Covers(end.state);
-    return absl::FailedPreconditionError(
-        "the server has become a replica that does not write replicated changes to its binlog: it "
-        "needs log_slave_updates=ON");
+    return UnloggedReplicaError(session_.get());
   }
 
   // Reloads the column types from the server. This is called when the source has caught up with the
@@ -364,47 +414,7 @@ class Source final : public SourceTask {
     const bool is_known = std::exchange(skip_, 0) > 0;
     transaction_.changes = kAllChanges;
     if (!is_known) Mark({.state = state_, .transaction = transaction_});
-    state_.Add(transaction_.gtid);
-  }
-
-  // Converts a row change to records. If the primary key has changed, also emits a tombstone for
-  // the old key; otherwise the last value of the old key would remain in the topic forever.
-  std::vector<Record> RecordsOf(const BinlogEvent& change) const {
-    const Table& table = *change.table;
-    std::optional<std::string> old_key;
-    std::vector<Record> records;
-    if (!change.before.has_value() && !change.after.has_value()) return records;
-    if (change.before.has_value()) old_key = KeyToJson(table, *change.before);
-    if (!change.after.has_value()) {
-      records.push_back(NewRecord(table, old_key, std::nullopt, "d"));
-    } else {
-      const std::optional<std::string> key = KeyToJson(table, *change.after);
-      const bool is_update = change.before.has_value() && key == old_key;
-      if (change.before.has_value() && !is_update) {
-        records.push_back(NewRecord(table, old_key, std::nullopt, "d"));
-      }
-      records.push_back(
-          NewRecord(table, key, RowToJson(table, *change.after), is_update ? "u" : "c"));
-    }
-    for (Record& record : records) {
-      record.timestamp = absl::FromUnixSeconds(transaction_.time_s);
-      record.headers.Add("gtid", transaction_.gtid.ToText());
-      const std::string untyped = absl::StrJoin(change.untyped, ",");
-      if (!untyped.empty()) record.headers.Add("untyped", untyped);
-    }
-    if (change.before.has_value()) {
-      records.front().headers.Add("before", RowToJson(table, *change.before));
-    }
-    return records;
-  }
-
-  Record NewRecord(const Table& table, std::optional<std::string> key,
-                   std::optional<std::string> value, std::string_view op) const {
-    Record record = {.topic = options_.topic_prefix + table.name,
-                     .key = std::move(key),
-                     .value = std::move(value)};
-    record.headers.Add("op", op);
-    return record;
+    state_.Add(transaction_.id);
   }
 
   const MysqlSourceOptions options_;
@@ -414,10 +424,11 @@ class Source final : public SourceTask {
   std::unique_ptr<Binlog> binlog_;
   TableTypes types_;
   std::string unlogged_state_;     // see BinlogEnd
-  std::string warning_;            // returned with the next records
+  bool misses_cascades_ = false;   // and the user has not accepted that
+  std::string warning_;            // returned by the next poll
   absl::Status failure_;           // error to return after the records that precede it
   Position marked_;                // position of the last call of Mark
-  GtidState state_;                // GTIDs of the snapshot or the last complete transaction
+  BinlogState state_;              // of the snapshot, or after the last complete transaction
   PartOfTransaction transaction_;  // the transaction being read
   int64_t skip_ = 0;               // changes of transaction_ that the log already has
   std::vector<Record> next_;       // records of one row that are not in batch_ yet

@@ -122,11 +122,63 @@ std::vector<std::string> ReadTables(Tokenizer* words, bool has_several) {
   return tables;
 }
 
+// Reads the next table name or, if `has_several`, all names, in a DDL statement.
+std::vector<std::string> ReadDdlTables(Tokenizer* words, bool has_several) {
+  std::vector<std::string> tables;
+  while ((has_several || tables.empty()) && words->Next()) {
+    const bool is_between =
+        words->table().empty() ||
+        IsAnyOf(words->keyword(), {"TABLE", "IF", "NOT", "EXISTS", "TO", "RESTRICT", "CASCADE"});
+    if (!is_between) tables.push_back(words->table());
+  }
+  return tables;
+}
+
+void ReadDrop(Tokenizer* words, Statement* statement) {
+  words->Next();
+  if (IsAnyOf(words->keyword(), {"TABLE", "TABLES"})) {
+    statement->emptied = ReadDdlTables(words, /*has_several=*/true);
+  } else if (IsAnyOf(words->keyword(), {"DATABASE", "SCHEMA"})) {
+    for (const std::string& name : ReadDdlTables(words, /*has_several=*/false)) {
+      statement->rewritten.push_back(name.substr(name.find('.') + 1) + ".*");
+    }
+  }
+}
+
+// Reads the rest of a CREATE or an ALTER statement.
+void ReadDefinition(Tokenizer* words, Statement* statement) {
+  bool replaces = false;
+  while (words->Next() && IsAnyOf(words->keyword(), {"OR", "REPLACE", "ONLINE", "IGNORE"})) {
+    replaces = replaces || words->keyword() == "REPLACE";
+  }
+  if (words->keyword() != "TABLE") return;
+  const std::vector<std::string> table = ReadDdlTables(words, /*has_several=*/false);
+  if (replaces) statement->emptied = table;
+  for (std::string before; words->Next(); before = words->keyword()) {
+    const std::string& word = words->keyword();
+    if (word == "SELECT" && statement->verb == "CREATE") {
+      statement->tables = table;
+      return;
+    }
+    if (IsAnyOf(before, {"DELETE", "UPDATE"}) && IsAnyOf(word, {"CASCADE", "SET"})) {
+      statement->cascading = table;
+    }
+    if ((IsAnyOf(before, {"TRUNCATE", "DROP", "EXCHANGE", "CONVERT", "IMPORT", "DISCARD"}) &&
+         IsAnyOf(word, {"PARTITION", "TABLESPACE", "TABLE"})) ||
+        (before == "RENAME" && !IsAnyOf(word, {"COLUMN", "INDEX", "KEY"}))) {
+      statement->rewritten = table;
+    }
+  }
+}
+
 }  // namespace
 
 Statement ReadStatement(std::string_view text, std::string_view database) {
   Tokenizer words(text, database);
   if (!words.Next()) return {.has_known_tables = true};
+  if (words.keyword() == "SET" && words.Next() && words.keyword() == "STATEMENT") {
+    if (words.SkipTo("FOR")) words.Next();  // MariaDB's settings for one statement
+  }
   Statement statement = {.verb = words.keyword(), .has_known_tables = true};
   const std::string& verb = statement.verb;
   if (IsAnyOf(verb, {"UPDATE", "DELETE"})) {
@@ -135,13 +187,16 @@ Statement ReadStatement(std::string_view text, std::string_view database) {
     statement.tables = ReadTables(&words, /*has_several=*/false);
   } else if (verb == "LOAD") {
     if (words.SkipTo("TABLE")) statement.tables = ReadTables(&words, /*has_several=*/false);
-  } else if (verb == "CREATE") {
-    while (words.Next() && IsAnyOf(words.keyword(), {"OR", "REPLACE"})) {
-    }
-    if (words.keyword() == "TABLE") statement.tables = ReadTables(&words, /*has_several=*/false);
-    if (!words.SkipTo("SELECT")) statement.tables.clear();  // a new table without rows
+  } else if (IsAnyOf(verb, {"CREATE", "ALTER"})) {
+    ReadDefinition(&words, &statement);
+  } else if (verb == "TRUNCATE") {
+    statement.emptied = ReadDdlTables(&words, /*has_several=*/false);
+  } else if (verb == "DROP") {
+    ReadDrop(&words, &statement);
+  } else if (verb == "RENAME" && words.Next() && words.keyword().starts_with("TABLE")) {
+    statement.rewritten = ReadDdlTables(&words, /*has_several=*/true);
   } else {
-    statement.has_known_tables = IsAnyOf(verb, {"COMMIT", "ROLLBACK", "SAVEPOINT", "XA", "DROP"});
+    statement.has_known_tables = IsAnyOf(verb, {"COMMIT", "ROLLBACK", "SAVEPOINT", "XA"});
   }
   return statement;
 }

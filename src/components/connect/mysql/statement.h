@@ -12,6 +12,10 @@ struct Statement {
   std::string verb = {};          // "INSERT"; empty if the statement does not start with a keyword
   bool has_known_tables = false;  // whether `tables` lists all tables that it changes
   std::vector<std::string> tables = {};  // such as "shop.orders"; may also include aliases
+  // The effects of DDL, for which the binlog never has row events.
+  std::vector<std::string> emptied = {};
+  std::vector<std::string> rewritten = {};  // renamed, or with other partitions; or "shop.*"
+  std::vector<std::string> cascading = {};  // with a foreign key action that changes their rows
 };
 
 // `database` is the default database for unqualified names.

@@ -57,6 +57,7 @@ void TableTypes::OnDdlStatement(std::string_view statement) {
 }
 
 absl::Status TableTypes::Refresh(const internal::Subscription& wanted, MYSQL* session) {
+  if (!IsMariaDb(session)) return absl::OkStatus();
   EVENTLOG_ASSIGN_OR_RETURN(tables, QueryTypes("TRUE", session));
   std::erase_if(tables, [&](const auto& table) {
     return table.second.empty() || IsSystemTable(table.first) || !wanted.Includes(table.first);

@@ -1,6 +1,6 @@
-// Column metadata that the binlog lacks. The server can report it only while the table exists, but
-// the source may read the table's changes after it was dropped. The metadata is therefore stored
-// with the source position.
+// Column metadata that MariaDB's binlog lacks. The server can report it only while the table
+// exists, but the source may read the table's changes after it was dropped. The metadata is
+// therefore stored with the source position.
 #pragma once
 
 #include <mysql.h>
