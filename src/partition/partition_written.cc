@@ -141,11 +141,6 @@ int64_t Partition::AddFrames(const WrittenPartition& written,
   return next;
 }
 
-absl::Status Partition::WhyUnreadable() const {
-  MutexLock lock(&mutex_);
-  return OwnCopy(unreadable_);
-}
-
 // Appends the frame's records at or after `from` to the tail.
 void Partition::AddWritten(const JournalFrame& frame, int64_t from) {
   if (!tail_.empty() && tail_.end_offset() != from) tail_.CloseOpenBatch();

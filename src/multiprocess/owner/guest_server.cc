@@ -131,6 +131,7 @@ void GuestServer::Serve(bool is_standby) {
     for (const int64_t guest : loop.paused) sessions_.Resume(guest);
     loop.paused.clear();
   }
+  if (!is_standby) has_run_.store(true);
   // Wake the other thread.
   poller_.SetStandby(true);
   changes_wake_.event.Set();
@@ -177,7 +178,7 @@ bool GuestServer::Dispatch(const Poller::Ids& ready, Loop* loop, Lines* commit) 
   RunDueTasks();
   // Even if the log is being closed, keep running until the previous owner's guests have
   // reconnected. A guest that misses one owner loses its partition assignments at the next one.
-  return !stops_.load() || sessions_.awaits_reconnects();
+  return !has_run_.load() && (!stops_.load() || sessions_.awaits_reconnects());
 }
 
 void GuestServer::Handle(uint64_t id, Loop* loop) {

@@ -121,6 +121,9 @@ class GuestServer {
   Wake jobs_wake_;
   std::unique_ptr<Acceptor> acceptor_;
   std::atomic<bool> stops_{false};
+  // The main thread has left its loop, which a step-down can cause before Stop. Nothing would wake
+  // the standby thread after that.
+  std::atomic<bool> has_run_ = false;
   std::atomic<int64_t> guests_{0};
   // Counts the threads that execute requests. Only they enter the log's gate or run its observer.
   Gate requests_;

@@ -7,6 +7,7 @@ import os
 import signal
 import time
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from threading import Event
 
@@ -22,14 +23,15 @@ kafka = pytest.importorskip("confluent_kafka")
 class Shop:
     """Places orders, runs a job for each, and reads what a Kafka client has shipped. An error ends its thread."""
 
-    def __init__(self, log: eventlog.Log) -> None:
+    def __init__(self, log: eventlog.Log, guest: eventlog.Log) -> None:
         self.log = log
+        self.guest = guest
         self.placed: list[str] = []
         self.mailed: list[str] = []
         self.shipped: list[str] = []
 
     def place(self, stop: Event) -> None:
-        orders, mails = self.log.topic("orders"), self.log.queue("mails")
+        orders, mails = self.log.topic("orders"), self.guest.queue("mails")
         while not stop.wait(0.005):
             order = f"order-{len(self.placed)}"
             orders.append(order)
@@ -43,7 +45,7 @@ class Shop:
                 time.sleep(0.004)  # so that a job is running at most changes of the owner
 
     def audit(self, stop: Event) -> None:
-        with self.log.consumer("audit", "shipped", timeout=0.1) as consumer:
+        with self.guest.consumer("audit", "shipped", timeout=0.1) as consumer:
             while not stop.is_set():
                 self.shipped.extend(record.text for record in consumer)
 
@@ -79,13 +81,17 @@ def ship(address: str, stop: Event) -> None:
                 consumer.close()
 
 
+def exceeds(orders: list[str], count: int) -> bool:
+    return len(orders) > count
+
+
 def test_kafka_clients_and_the_application_continue(cli: str, processes: Processes, directory: Path) -> None:
     address = f"127.0.0.1:{free_port()}"
     stop_placing, stop = Event(), Event()
-    with eventlog.open(directory) as log:
+    with eventlog.open(directory) as log, eventlog.open(directory) as guest:
         log.topic("orders")
         log.topic("shipped")
-        shop = Shop(log)
+        shop = Shop(log, guest)
         placing = in_thread(lambda: shop.place(stop_placing))
         threads = [in_thread(lambda: shop.mail(stop)), in_thread(lambda: shop.audit(stop))]
         threads.append(in_thread(lambda: ship(address, stop)))
@@ -101,10 +107,10 @@ def test_kafka_clients_and_the_application_continue(cli: str, processes: Process
             return server
 
         for restart in range(int(os.environ.get("EVENTLOG_RESTARTS", "6"))):
-            server = serve_until(lambda least=len(shop.placed): len(shop.shipped) > least)
+            server = serve_until(partial(exceeds, shop.shipped, len(shop.placed)))
             server.send_signal(signal.SIGKILL if restart % 2 else signal.SIGTERM)
             server.wait(LONG)
-            wait_for(lambda least=len(shop.placed) + 5: len(shop.mailed) > least)
+            wait_for(partial(exceeds, shop.mailed, len(shop.placed) + 5))
         stop_placing.set()
         placing.result(LONG)
         serve_until(lambda: min(len(shop.shipped), len(shop.mailed)) >= len(shop.placed))
