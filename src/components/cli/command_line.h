@@ -119,6 +119,14 @@ inline void AddAllowLocalUsers(CLI::App* app, bool* allow) {
                 "(default: only the log's user and root)");
 }
 
+inline CLI::Option* AddMaxRecordSize(CLI::App* app, int64_t* bytes) {
+  return app
+      ->add_option("--max-record-size", *bytes,
+                   "Size of the largest record that the log accepts, up to 16MiB (default: 1MiB)")
+      ->transform(CLI::AsSizeValue(/*kb_is_1000=*/true).description(""))
+      ->type_name("SIZE");
+}
+
 inline void AddJsonFlag(CLI::App* app, bool* json) {
   app->add_flag("--json", *json, "Print the output as JSON");
 }

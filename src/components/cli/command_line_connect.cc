@@ -20,6 +20,7 @@ void AddConnect(CLI::App* app, Action* action) {
   sub->add_option("--metrics", command.metrics, "Serve Prometheus metrics at this address")
       ->check(NotEmpty())
       ->type_name("ADDRESS:PORT");
+  AddMaxRecordSize(sub, &command.max_record_bytes);
   AddAllowLocalUsers(sub, &command.allow_local_users);
 }
 

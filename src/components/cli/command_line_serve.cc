@@ -99,7 +99,7 @@ void AddServe(CLI::App* app, std::vector<std::string> words, Action* action) {
   sub->add_flag("--memory", command.memory, "Serve an in-memory log that is discarded on exit");
   sub->add_flag("--shared", command.shared,
                 "Share the log with Python and other shared-mode processes; if one of them is the "
-                "owner, wait until it exits");
+                "owner, it becomes a guest");
   sub->add_flag("--read-only", command.read_only,
                 "Serve the log read-only, while another process may write to it");
   sub->add_flag("--console", command.console,
@@ -127,6 +127,7 @@ void AddServe(CLI::App* app, std::vector<std::string> words, Action* action) {
                   "With --memory: size at which the log rejects more records (default: 1GiB)")
       ->transform(CLI::AsSizeValue(/*kb_is_1000=*/true).description(""))
       ->type_name("SIZE");
+  AddMaxRecordSize(sub, &command.max_record_bytes)->excludes("--memory");
   sub->add_option("--num-partitions", command.num_partitions,
                   "Partition count of automatically created topics (default: 1)")
       ->type_name("N");

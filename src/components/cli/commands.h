@@ -315,6 +315,7 @@ struct ConnectCommand {
   std::string metrics = {};  // the address at which to serve them
   bool allow_local_users = false;
   bool check = false;
+  int64_t max_record_bytes = LogOptions().max_record_bytes;
 };
 // Runs a pipeline file until SIGINT or SIGTERM.
 absl::StatusOr<int> RunConnect(const ConnectCommand& command, Output* output);
@@ -344,6 +345,7 @@ struct ServeCommand {
   bool allow_local_users = false;
   int32_t num_partitions = 1;
   bool no_auto_create_topics = false;
+  int64_t max_record_bytes = LogOptions().max_record_bytes;
   int64_t max_memory_bytes = int64_t{1} << 30;
   int32_t brokers = 1;          // with `memory`: number of brokers that clients see
   std::string users_file = {};  // one "name:password" per line

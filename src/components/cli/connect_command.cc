@@ -24,7 +24,9 @@ absl::StatusOr<int> RunConnect(const ConnectCommand& command, Output* output) {
     return is_fine ? kExitGood : kExitFailed;
   }
   StopOnSignals();
-  EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenToRun({.directory = command.directory, .shared = true}));
+  EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenToRun({.directory = command.directory,
+                                                .max_record_bytes = command.max_record_bytes,
+                                                .shared = true}));
   std::unique_ptr<net::MetricsServer> metrics;
   if (!command.metrics.empty()) {
     const auto text = [&log] { return PrometheusText(log); };

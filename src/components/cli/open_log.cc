@@ -90,8 +90,9 @@ absl::StatusOr<Log> OpenToRun(LogOptions options) {
   return OpenLog(std::move(options), LogAccess::kExclusive);
 }
 
-absl::StatusOr<Log> OpenToOwn(const std::string& directory) {
-  LogOptions options = {.directory = directory, .shared = true};
+absl::StatusOr<Log> OpenToOwn(const std::string& directory, int64_t max_record_bytes) {
+  LogOptions options = {
+      .directory = directory, .max_record_bytes = max_record_bytes, .shared = true};
   EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenToRun(options));
   const auto limits = internal::multiprocess::OwnerLimits(log);
   if (limits.max_record_bytes <= options.max_record_bytes &&

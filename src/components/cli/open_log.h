@@ -27,7 +27,7 @@ absl::StatusOr<Log> OpenExistingLog(const std::string& directory);
 absl::StatusOr<Log> OpenToRun(LogOptions options);
 // Like OpenToRun, for a command that becomes the owner of a shared log. It keeps the current
 // owner's size limits if they are above the defaults, because the application relies on them.
-absl::StatusOr<Log> OpenToOwn(const std::string& directory);
+absl::StatusOr<Log> OpenToOwn(const std::string& directory, int64_t max_record_bytes);
 // Reopens the log if a disk error has poisoned it (made it reject writes). The error may be
 // transient, and no other code in this process would reopen the log. Returns an error if the server
 // cannot continue.

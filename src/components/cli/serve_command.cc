@@ -169,9 +169,11 @@ absl::StatusOr<int> RunToEnd(const std::vector<std::string>& command, const Vari
 }
 
 absl::StatusOr<Log> OpenServedLog(const ServeCommand& command) {
-  if (command.shared) return OpenToOwn(command.first);
+  if (command.shared) return OpenToOwn(command.first, command.max_record_bytes);
   const OpenMode mode = command.read_only ? OpenMode::kReadOnly : OpenMode::kCreateIfMissing;
-  absl::StatusOr<Log> log = OpenToRun({.directory = command.first, .open_mode = mode});
+  absl::StatusOr<Log> log = OpenToRun({.directory = command.first,
+                                       .open_mode = mode,
+                                       .max_record_bytes = command.max_record_bytes});
   if (ReasonOf(log.status()) != ErrorReason::kLocked) return log;
   return internal::Annotate(log.status(),
                             "serve needs exclusive access; pass --shared to share the log with a "

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "client/redrive_topic.h"
@@ -31,9 +32,19 @@ SinkTransfer::SinkTransfer(Log& log, std::unique_ptr<SinkTask> task, ConnectorOp
       redrive_topic_(RedriveTopicOf(options_.dead_letter_topic)),
       paused_(log.options().clock, options_.retry_backoff) {}
 
+bool SinkTransfer::IsMissing(const std::string& topic) {
+  return topic.find('*') == std::string::npos &&
+         ReasonOf(log_->DescribeTopic(topic).status()) == ErrorReason::kUnknownTopic;
+}
+
 absl::StatusOr<Consumer> SinkTransfer::NewReader() {
+  std::vector<std::string> present;
+  missing_.clear();
+  for (const std::string& topic : options_.topics) {
+    (IsMissing(topic) ? missing_ : present).push_back(topic);
+  }
   ConsumerOptions reading = {
-      .topics = options_.topics,
+      .topics = present.empty() ? std::exchange(missing_, {}) : present,
       .auto_offset_reset = AutoOffsetReset::kNone,
       .max_poll_records = options_.max_poll_records,
       .tuning = {.fetch_bytes = std::max(ConsumerTuning().fetch_bytes,
@@ -163,6 +174,9 @@ void SinkTransfer::Wakeup() {
 absl::Status SinkTransfer::Move(absl::Duration timeout, MoveResult* moved) {
   absl::Status status = PollAndPut(timeout, moved);
   moved->warning = task_->TakeWarning();
+  if (moved->warning.empty() && !std::exchange(has_named_missing_, true) && !missing_.empty()) {
+    moved->warning = "these topics do not exist yet: " + absl::StrJoin(missing_, ", ");
+  }
   if (status.ok()) moved->failing = paused_.records();
   return status;
 }
@@ -173,6 +187,12 @@ absl::Status SinkTransfer::Trouble() const {
 }
 
 absl::Status SinkTransfer::PollAndPut(absl::Duration timeout, MoveResult* moved) {
+  if (!std::all_of(missing_.begin(), missing_.end(),
+                   [this](const std::string& topic) { return IsMissing(topic); })) {
+    Stop();
+    ends_.reset();
+    EVENTLOG_RETURN_IF_ERROR(Open(member_));
+  }
   EVENTLOG_ASSIGN_OR_RETURN(const absl::Duration next_retry, paused_.ResumeDue(&reader_));
   const absl::Status polled = reader_.Poll(std::min(timeout, next_retry), &polled_);
   // During the poll, this replica may have lost leadership, or this connector its name. Another

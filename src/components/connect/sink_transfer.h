@@ -29,8 +29,8 @@ class SinkTransfer : public Transfer {
  public:
   SinkTransfer(Log& log, std::unique_ptr<SinkTask> task, ConnectorOptions options);
 
-  // Creates the consumer that Open uses. Fails with InvalidArgument (kInvalidOption) or NotFound
-  // (kUnknownTopic).
+  // Creates the consumer that Open uses, for the topics that exist. Fails with InvalidArgument
+  // (kInvalidOption), or with NotFound (kUnknownTopic) if none exists.
   absl::StatusOr<Consumer> NewReader();
   absl::Status Open(const Consumer* member) override EVENTLOG_LOCKS(mutex_);
   absl::Status Move(absl::Duration timeout, MoveResult* moved) override EVENTLOG_LOCKS(mutex_);
@@ -42,6 +42,7 @@ class SinkTransfer : public Transfer {
   int64_t Lag() override;
 
  private:
+  bool IsMissing(const std::string& topic);
   absl::Status SeekToStoredOffsets() EVENTLOG_LOCKS(mutex_);
   // These two methods load and store the topic IDs and the naming scheme, which the connector's
   // group holds in addition to offsets.
@@ -82,6 +83,8 @@ class SinkTransfer : public Transfer {
   const ConnectorOptions options_;
   const std::string redrive_topic_;
   const Consumer* member_ = nullptr;
+  std::vector<std::string> missing_;  // the topics that the reader lacks
+  bool has_named_missing_ = false;
   bool target_keeps_offsets_ = false;
   TopicIds stored_ids_;  // the topic IDs that the connector's group stores
   std::string naming_;

@@ -1,4 +1,4 @@
-#include "os/child_process.h"
+#include "io/child_process.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -419,6 +419,18 @@ TEST_CASE("a sink waits for a topic that does not exist yet") {
   CHECK(world.target.Values() == Strings{"1"});
 }
 
+TEST_CASE("a topic that does not exist yet does not block a sink's other topics") {
+  World world;
+  if (GENERATE(false, true)) world.target.offsets.emplace();
+  REQUIRE(world.topic.Append({.value = "1"}).ok());
+  Connector connector = world.Start({.topics = {"later", "orders"}});
+  REQUIRE(connector.CatchUp(absl::ZeroDuration()) == absl::OkStatus());
+  CHECK_THAT(connector.Describe().warning, Contains("do not exist yet: later"));
+  REQUIRE(world.log.OpenTopic("later")->Append({.value = "2"}).ok());
+  CHECK(connector.CatchUp(absl::ZeroDuration()) == absl::OkStatus());
+  CHECK(world.target.Values() == Strings{"1", "2"});
+}
+
 TEST_CASE("a sink picks up topics and partitions that are added later") {
   World world;
   world.target.offsets.emplace();

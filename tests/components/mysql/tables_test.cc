@@ -165,6 +165,27 @@ TEST_CASE("a snapshot resumes after its last row without rescanning, even with a
   CHECK(rows_read() - before < 180'000);
 }
 
+TEST_CASE("a snapshot misses no row if the order of its key changes while it is interrupted") {
+  FOR_EACH_FLAVOR();
+  const SqlServer server(flavor);
+  server.Execute(
+      "CREATE TABLE codes(id VARCHAR(9) PRIMARY KEY) COLLATE utf8mb4_general_ci;"
+      "INSERT INTO codes SELECT CONCAT(IF(seq % 2, 'a', 'B'), seq) FROM " +
+      Numbers(6000));
+  MysqlSourceOptions options = server.options({"shop.codes"});
+  options.max_write_bytes = 64 << 10;
+  const std::unique_ptr<SourceTask> source = MysqlSource(options);
+  SourceRecords first;
+  REQUIRE(source->Start("").ok());
+  REQUIRE(source->Poll(absl::Seconds(1), &first).ok());
+  source->Stop();
+  REQUIRE(first.records.size() < 3000);
+  server.Execute("ALTER TABLE codes CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_bin");
+  const auto changes = ReadOn(options, &first.position);
+  CHECK(changes.size() == 6001);
+  CHECK_THAT(changes.back(), Catch::Contains("the key of shop.codes has changed"));
+}
+
 TEST_CASE("a unique index is the key in the snapshot if it is the key in the binlog") {
   FOR_EACH_FLAVOR();
   const SqlServer server(flavor);

@@ -57,7 +57,9 @@ SETUPS = {
     "config file": Setup("config ", P, '[profile "p"]\r\n' + keys("config").replace("\n", "\r\n"), FILE),
     "moved file": Setup("file ", {"AWS_CONFIG_FILE": "~/.aws/credentials"}, credentials=FILE),
     "two profile variables": Setup("file ", P | {"AWS_DEFAULT_PROFILE": "default"}, "[profile p]\n" + keys("p"), FILE),
-    "unusual syntax": Setup("odd ", credentials="; a\n[default] # b\n  " + keys("odd").replace("\n", "\n  ").replace(" =", ":")),
+    "unusual syntax": Setup(
+        "odd ", credentials="; a\n[default] # b\n  " + keys("odd").replace("\n", "\n  ").replace(" =", ":")
+    ),
     "DEFAULT section": Setup("all ", P, credentials="[DEFAULT]\n" + keys("all") + "[p]\n"),
     "missing profile": Setup('error: profile "p" is not in', P, "[p]\n" + keys("config"), FILE),
     "malformed file": Setup("error: credentials:1: expected", credentials=keys("file")),
@@ -72,14 +74,19 @@ SETUPS = {
     "token in a profile": Setup("pods.a ", P, "[profile p]\n" + role("a", "web_identity_token_file = HOME/token")),
     "token without a role": Setup("error: needs AWS_ROLE_ARN", WEB | {"AWS_ROLE_ARN": None}),
     "role": Setup("file.axy ", WEB | P, "[profile p]\nexternal_id=xy\n" + role("a", "source_profile=default"), FILE),
-    "role with its own keys": Setup("file.a ", config="[default]\n" + role("a", "source_profile=default"), credentials=FILE),
+    "role with its own keys": Setup(
+        "file.a ", config="[default]\n" + role("a", "source_profile=default"), credentials=FILE
+    ),
     "chain of roles": Setup(
         "process.a.b ",
         P,
-        f"[profile p]\n{role('b', 'source_profile=q')}[profile q]\n{role('a', 'source_profile=r')}[profile r]\n{PROCESS}",
+        f"[profile p]\n{role('b', 'source_profile=q')}"
+        f"[profile q]\n{role('a', 'source_profile=r')}[profile r]\n{PROCESS}",
     ),
     "role from a task": Setup("task-None.a ", config="[default]\n" + role("a", "credential_source=EcsContainer")),
-    "role from an instance": Setup("instance.a ", config="[default]\n" + role("a", "credential_source=Ec2InstanceMetadata")),
+    "role from an instance": Setup(
+        "instance.a ", config="[default]\n" + role("a", "credential_source=Ec2InstanceMetadata")
+    ),
     "denied role": Setup("error: AccessDenied", P, "[profile p]\n" + role("denied", "source_profile=default"), FILE),
     "role without a source": Setup("error: needs either", config="[default]\n" + role("a")),
     "missing source": Setup('error: from its source "q"', config="[default]\n" + role("a", "source_profile=q")),
@@ -98,7 +105,9 @@ SETUPS = {
         AMAZON,
         "[default]\nservices = s\nendpoint_url = CLOUD/p\n[services s]\ns3 =\n  endpoint_url = CLOUD/s\n",
     ),
-    "ignored endpoint": Setup("s3.r-1.amazonaws.com", ENV | {"AWS_IGNORE_CONFIGURED_ENDPOINT_URLS": "true"}, "[default]\nregion=r-1"),
+    "ignored endpoint": Setup(
+        "s3.r-1.amazonaws.com", ENV | {"AWS_IGNORE_CONFIGURED_ENDPOINT_URLS": "true"}, "[default]\nregion=r-1"
+    ),
 }
 for region in ["eu-west-1", "cn-north-1", "eusc-de-east-1", "us-gov-west-1", "us-iso-east-1"]:
     SETUPS[f"S3 in {region}"] = Setup("s3.", AMAZON | {"AWS_DEFAULT_REGION": region})

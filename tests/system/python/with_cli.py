@@ -5,8 +5,10 @@ import os
 import re
 import shutil
 import signal
+import sqlite3
 import subprocess
 from collections.abc import Iterable
+from contextlib import closing
 from dataclasses import dataclass, replace
 from pathlib import Path
 from urllib.request import Request, urlopen
@@ -122,6 +124,22 @@ def test_an_unreadable_pipeline_file_is_named(cli: str, directory: Path, file: s
     assert result.returncode != 0
     assert file in result.stderr
     assert says in result.stderr
+
+
+@pytest.mark.parametrize("command", [["connect"], ["serve", "--listen", "127.0.0.1:0", "--connect"]])
+def test_the_cli_can_raise_the_record_limit(
+    command: list[str], cli: str, processes: Processes, directory: Path, tmp_path: Path
+) -> None:
+    database, pipeline = tmp_path / "shop.db", tmp_path / "pipeline.toml"
+    pipeline.write_text(f'[relay]\nfrom = "sqlite:{database}"\n')
+    with closing(sqlite3.connect(database)) as connection:
+        connection.execute("PRAGMA journal_mode=WAL")
+        connection.executescript(subprocess.check_output([cli, "outbox", "schema", "sqlite"], text=True))
+        connection.execute("INSERT INTO eventlog_outbox(topic, value) VALUES ('orders', ?)", ["x" * 3_000_000])
+        connection.commit()
+    processes.run(cli, command[0], directory, "--max-record-size", "4MB", *command[1:], pipeline)
+    consume: list[str | Path] = [cli, "consume", directory, "orders"]
+    eventually(lambda: len(subprocess.run(consume, capture_output=True, check=False).stdout) == 3_000_001)
 
 
 def test_a_shared_console_resets_a_group(cli: str, processes: Processes, directory: Path) -> None:

@@ -12,7 +12,7 @@
 #include "connect/http/url.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
-#include "os/child_process.h"
+#include "io/child_process.h"
 
 namespace eventlog::inline v1::internal {
 namespace {

@@ -51,6 +51,7 @@ std::string Position::ToText() const {
   }
   if (snapshot.has_value()) {
     json["table"] = absl::BytesToHexString(snapshot->table);
+    if (!snapshot->order.empty()) json["order"] = snapshot->order;
     json["key"] = Json::array();
     for (const std::string& value : snapshot->key) {
       json["key"].push_back(absl::BytesToHexString(value));
@@ -89,6 +90,7 @@ absl::StatusOr<Position> Position::FromText(std::string_view text) {
     const std::optional<std::string> table = text::BytesFromHex(text_of(json["table"]));
     if (!table.has_value()) return InvalidPosition(text);
     place.table = *table;
+    place.order = text_of(json.value("order", Json()));
     for (const Json& value : json.value("key", Json::array())) {
       const std::optional<std::string> column = text::BytesFromHex(text_of(value));
       if (!column.has_value()) return InvalidPosition(text);

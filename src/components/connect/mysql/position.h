@@ -27,6 +27,7 @@ struct PartOfTransaction {
 struct SnapshotPosition {
   std::string table = {};
   std::vector<std::string> key = {};  // key of the last row, as text; empty if the table is done
+  std::string order = {};  // a hash of the definition of that key; empty if it is unknown
 };
 
 // The source position that is stored in the log. The log contains all changes up to `state`. At

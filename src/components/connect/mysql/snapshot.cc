@@ -1,6 +1,7 @@
 #include "connect/mysql/snapshot.h"
 
 #include <sys/socket.h>
+#include <zlib.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -151,7 +152,7 @@ absl::StatusOr<std::unique_ptr<Snapshot>> Snapshot::Open(const MysqlSourceOption
   }
   if (position != nullptr && !left.empty() && left.back().ToText() == position->table) {
     if (position->key.empty()) left.pop_back();
-    snapshot->resume_after_ = position->key;
+    snapshot->resume_after_ = *position;
   }
   EVENTLOG_RETURN_IF_ERROR(snapshot->SkipChanged(options, tables, *state, now, types));
   return snapshot;
@@ -227,9 +228,16 @@ absl::StatusOr<Snapshot::Step> Snapshot::Next() {
   }
 }
 
-absl::Status Snapshot::OpenTable(const TableName& name,
-                                 const std::vector<std::string>& resume_after) {
+absl::Status Snapshot::OpenTable(const TableName& name, const SnapshotPosition& after) {
   EVENTLOG_RETURN_IF_ERROR(ReadColumns(name));
+  // In another order, the last key no longer separates the rows that were read from the others.
+  const bool resumes = !after.key.empty() && after.key.size() == table_.key.size() &&
+                       (after.order.empty() || after.order == order_);
+  if (!after.key.empty() && !resumes) {
+    warning_ =
+        fmt::format("the key of {} has changed during its snapshot, so all its rows are read again",
+                    table_.name);
+  }
   std::vector<std::string> selected;
   for (std::size_t i = 0; i < types_.size(); ++i) {
     selected.push_back(SelectedColumn(types_[i], table_.columns[i]));
@@ -242,10 +250,10 @@ absl::Status Snapshot::OpenTable(const TableName& name,
       key.push_back(SortedColumn(types_[i], table_.columns[i]));
     }
     absl::StrAppend(&statement, " FORCE INDEX (", QuotedName(index_), ")");
-    if (resume_after.size() == key.size()) {
+    if (resumes) {
       std::vector<std::string> values;
       for (std::size_t i = 0; i < key.size(); ++i) {
-        values.push_back(LiteralOf(types_[table_.key[i]], resume_after[i]));
+        values.push_back(LiteralOf(types_[table_.key[i]], after.key[i]));
       }
       absl::StrAppend(&statement, " WHERE ", KeyGreaterThan(key, values));
     }
@@ -261,13 +269,12 @@ absl::Status Snapshot::OpenTable(const TableName& name,
 absl::Status Snapshot::ReadColumns(const TableName& name) {
   EVENTLOG_ASSIGN_OR_RETURN(
       const TextRows columns,
-      Query(
-          session_.get(),
-          fmt::format(
-              "SELECT COLUMN_NAME, IF(CHARACTER_MAXIMUM_LENGTH IS NOT NULL "
-              "AND CHARACTER_SET_NAME IS NULL, '{}', DATA_TYPE), GENERATION_EXPRESSION, COLUMN_KEY "
-              "FROM information_schema.COLUMNS {} ORDER BY ORDINAL_POSITION",
-              kBytes, WhereIs(name))));
+      Query(session_.get(),
+            fmt::format("SELECT COLUMN_NAME, IF(CHARACTER_MAXIMUM_LENGTH IS NOT NULL "
+                        "AND CHARACTER_SET_NAME IS NULL, '{}', DATA_TYPE), GENERATION_EXPRESSION, "
+                        "COLUMN_KEY, COLUMN_TYPE, COLLATION_NAME "
+                        "FROM information_schema.COLUMNS {} ORDER BY ORDINAL_POSITION",
+                        kBytes, WhereIs(name))));
   table_ = {.name = name.ToText()};
   types_.clear();
   for (const auto& column : columns) {
@@ -305,6 +312,13 @@ absl::Status Snapshot::ReadKey(const TableName& name, const TextRows& columns) {
       table_.key = key;
     }
   }
+  std::string definition;
+  for (const std::size_t i : table_.key) {
+    absl::StrAppend(&definition, table_.columns[i], " ", columns[i][4].value_or(""), " ",
+                    columns[i][5].value_or(""), ",");
+  }
+  order_ = fmt::format(
+      "{:08x}", crc32_z(0, reinterpret_cast<const Bytef*>(definition.data()), definition.size()));
   return absl::OkStatus();
 }
 

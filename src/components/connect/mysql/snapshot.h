@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -63,7 +64,8 @@ class Snapshot {
   // middle of a table only if the table has a primary key.
   const Table& table() const { return table_; }
   const Row& row() const { return row_; }
-  SnapshotPosition position() const { return {table_.name, key_}; }
+  SnapshotPosition position() const { return {table_.name, key_, order_}; }
+  std::string TakeWarning() { return std::exchange(warning_, {}); }
 
  private:
   using Result = std::unique_ptr<MYSQL_RES, decltype(&mysql_free_result)>;
@@ -73,19 +75,21 @@ class Snapshot {
                            const BinlogState& from, const SnapshotPoint& to, TableTypes* types);
   // Aborted: the effect on the snapshot is unknown, so another snapshot is needed.
   absl::Status NoteChange(const BinlogEvent& change, bool is_seen);
-  absl::Status OpenTable(const TableName& name, const std::vector<std::string>& resume_after);
+  absl::Status OpenTable(const TableName& name, const SnapshotPosition& after);
   absl::Status ReadColumns(const TableName& name);
   absl::Status ReadKey(const TableName& name, const TextRows& columns);
   void ReadRow(char** values);
 
   Session session_;
-  std::vector<TableName> tables_;          // remaining tables, in reverse order
-  std::vector<std::string> resume_after_;  // key to resume after in the next table
+  std::vector<TableName> tables_;  // remaining tables, in reverse order
+  SnapshotPosition resume_after_;  // in the next table
   // rows written since the snapshot began, as counts by row ID
   std::map<std::string, int> changed_;
   Table table_;                     // the table being read
   std::vector<std::string> types_;  // column types of table_
   std::string index_;               // the name of its key
+  std::string order_;               // see SnapshotPosition
+  std::string warning_;
   Result rows_{nullptr, &mysql_free_result};
   Row row_;
   std::vector<std::string> key_;  // key of row_, as text

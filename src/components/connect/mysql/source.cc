@@ -237,6 +237,7 @@ class Source final : public SourceTask {
     while (!batch_->has_mark() || batch_->bytes() < kEnoughBytes) {
       if (next_.empty()) {
         EVENTLOG_ASSIGN_OR_RETURN(const Snapshot::Step step, snapshot_->Next());
+        Warn(snapshot_->TakeWarning());
         if (step == Snapshot::Step::kEnd) {
           snapshot_.reset();
           Mark({.state = state_});
@@ -299,7 +300,8 @@ class Source final : public SourceTask {
     return absl::FailedPreconditionError(
         fmt::format("the log contains changes up to transaction {}, which this database does not "
                     "have: the database was restored from a backup, lost its last transactions in "
-                    "a crash, or is a lagging replica or another server. {}",
+                    "a crash, or is another server. If it is a replica that lags, the connector "
+                    "continues by itself. {}",
                     known.ToText(), kStartOverHint));
   }
 
