@@ -395,6 +395,7 @@ std::optional<ErrorCode> ConsumerGroups::CheckCommit(const OffsetCommitRequest& 
   const auto found = known->second.find(request.member_id);
   if (found == known->second.end()) return ErrorCode::kUnknownMemberId;
   const Member& member = found->second;
+  if (member.is_away) return ErrorCode::kStaleMemberEpoch;
   if (request.generation_id == member.epoch) return ErrorCode::kNone;
   // A member with the previous epoch may commit only for partitions that it still owns.
   const auto has_all = [&](const OffsetCommitRequest::Topic& topic) {
@@ -415,8 +416,8 @@ ErrorCode ConsumerGroups::CheckFetch(const OffsetFetchRequest::Group& request) c
   if (group == groups_.end() || is_admin) return ErrorCode::kNone;
   const auto member = group->second.find(request.member_id.value_or(""));
   if (member == group->second.end()) return ErrorCode::kUnknownMemberId;
-  return request.member_epoch == member->second.epoch ? ErrorCode::kNone
-                                                      : ErrorCode::kStaleMemberEpoch;
+  const bool is_current = request.member_epoch == member->second.epoch && !member->second.is_away;
+  return is_current ? ErrorCode::kNone : ErrorCode::kStaleMemberEpoch;
 }
 
 ConsumerGroupDescribeResponse::Assignment ConsumerGroups::Described(

@@ -116,6 +116,8 @@ class ConsumerGroup(History):
         self.note("leave", member.name, epoch, error)
         if epoch == LEAVES_TEMPORARILY and not error:
             self.away = member
+            self.commit("away", GenerationIdOrMemberEpoch=member.epoch, MemberId=member.id)
+            self.fetch_offsets("away", MemberId=member.id, MemberEpoch=member.epoch)
         self.settle()
 
     def recreate_topic(self):
