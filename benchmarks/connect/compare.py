@@ -25,7 +25,7 @@ from pathlib import Path
 from databases import Database, MariaDb, Mysql, Postgres
 from sides import HERE, LIBRARIES, Debezium, Eventlog, Side
 
-DATABASES = {"outbox": Postgres, "mariadb": MariaDb, "mysql": Mysql}
+DATABASES: dict[str, type[Database]] = {"outbox": Postgres, "mariadb": MariaDb, "mysql": Mysql}
 SIDES = {"eventlog": Eventlog, "Debezium": Debezium}
 
 Figures = dict[str, float]

@@ -99,7 +99,7 @@ target_link_options(eventlog_static PRIVATE -static-pie -s -Wl,--gc-sections,--n
 add_executable(eventlog_full EXCLUDE_FROM_ALL $<TARGET_OBJECTS:eventlog_tool>)
 set_target_properties(eventlog_full PROPERTIES
   CXX_LINKER_LAUNCHER
-    "${PROJECT_SOURCE_DIR}/cmake/link_statically.sh;only=absl,re2;curl="
+    "${PROJECT_SOURCE_DIR}/cmake/link_statically.sh;only=absl,pugixml,re2;curl="
   OUTPUT_NAME eventlog-full RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/static)
 target_link_libraries(eventlog_full PRIVATE ${libraries})
 target_link_options(eventlog_full PRIVATE -s -static-libstdc++ -static-libgcc -Wl,--gc-sections)

@@ -29,7 +29,9 @@ struct AwsError {
   std::string code = {};
   std::string message = {};
 
-  std::string Text() const { return code.empty() ? message : code + ": " + message; }
+  std::string Text() const {
+    return code + (code.empty() || message.empty() ? "" : ": ") + message;
+  }
 };
 // Returns an empty error for a successful response. Reads only the code and the message of XML,
 // because other elements can echo a session token.
