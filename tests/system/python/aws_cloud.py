@@ -24,6 +24,8 @@ def issued(key: str) -> dict[str, str]:
 
 
 class Handler(BaseHTTPRequestHandler):
+    server: Cloud
+
     def do_CONNECT(self) -> None:
         self.server.seen.append(re.sub(r"^(bucket\.)?|:443$", "", self.path))
         self.reply(403, "")
@@ -57,7 +59,7 @@ class Handler(BaseHTTPRequestHandler):
     def signer(self, body: bytes) -> str:
         """Returns the key, token and region of a request whose signature botocore accepts."""
         pattern = r"Credential=(.+)/\d+/(.+)/(\w+)/aws4_request, ?SignedHeaders=(.+), ?Signature=(\w+)"
-        key, region, service, names, signature = re.search(pattern, self.headers["Authorization"]).groups()
+        [(key, region, service, names, signature)] = re.findall(pattern, self.headers["Authorization"])
         headers = {name: self.headers[name] for name in names.split(";")}
         request = AWSRequest(self.command, f"http://{self.headers['Host']}{self.path}", headers, body)
         request.context["timestamp"] = self.headers["X-Amz-Date"]

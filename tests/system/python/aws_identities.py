@@ -28,8 +28,8 @@ def role(name: str, source: str = "") -> str:
 ENV = {"AWS_ACCESS_KEY_ID": "env", "AWS_SECRET_ACCESS_KEY": SECRET}
 WEB = {"AWS_WEB_IDENTITY_TOKEN_FILE": "HOME/token", "AWS_ROLE_ARN": "arn:aws:iam::000000000000:role/web"}
 P = {"AWS_PROFILE": "p"}
-NO_TASK = {"AWS_CONTAINER_CREDENTIALS_FULL_URI": None}
-AMAZON = ENV | {"AWS_ENDPOINT_URL": None}
+NO_TASK = {"AWS_CONTAINER_CREDENTIALS_FULL_URI": ""}
+AMAZON = ENV | {"AWS_ENDPOINT_URL": ""}
 FILE = "[default]\n" + keys("file")
 PROCESS = "credential_process = 'HOME/my vault' \"pro\"cess\n"
 
@@ -39,7 +39,7 @@ class Setup:
     """In each setup, the machine has a container's role and an instance's role to fall through to."""
 
     expected: str  # the start of what the cloud sees, or "error: " and a part of our message
-    variables: dict[str, str | None] = field(default_factory=dict)
+    variables: dict[str, str] = field(default_factory=dict)
     config: str = ""
     credentials: str = ""
     is_unsupported: bool = False  # botocore may succeed
@@ -72,7 +72,7 @@ SETUPS = {
     "failing process": Setup("error: failed: log in first", config="[default]\ncredential_process = 'HOME/my vault'"),
     "service account and file": Setup("pods.web ", WEB, credentials=FILE),
     "token in a profile": Setup("pods.a ", P, "[profile p]\n" + role("a", "web_identity_token_file = HOME/token")),
-    "token without a role": Setup("error: needs AWS_ROLE_ARN", WEB | {"AWS_ROLE_ARN": None}),
+    "token without a role": Setup("error: needs AWS_ROLE_ARN", WEB | {"AWS_ROLE_ARN": ""}),
     "role": Setup("file.axy ", WEB | P, "[profile p]\nexternal_id=xy\n" + role("a", "source_profile=default"), FILE),
     "role with its own keys": Setup(
         "file.a ", config="[default]\n" + role("a", "source_profile=default"), credentials=FILE
@@ -111,11 +111,11 @@ SETUPS = {
 }
 for region in ["eu-west-1", "cn-north-1", "eusc-de-east-1", "us-gov-west-1", "us-iso-east-1"]:
     SETUPS[f"S3 in {region}"] = Setup("s3.", AMAZON | {"AWS_DEFAULT_REGION": region})
-    SETUPS[f"STS in {region}"] = Setup("sts.", WEB | {"AWS_ENDPOINT_URL": None, "AWS_DEFAULT_REGION": region})
+    SETUPS[f"STS in {region}"] = Setup("sts.", WEB | {"AWS_ENDPOINT_URL": "", "AWS_DEFAULT_REGION": region})
 for flag in ["use_fips_endpoint", "use_dualstack_endpoint"]:
     settings = f"[default]\nregion = us-west-2\n{flag} = true"
     SETUPS[f"S3 with {flag}"] = Setup("s3", AMAZON, settings)
-    SETUPS[f"STS with {flag}"] = Setup("sts", WEB | {"AWS_ENDPOINT_URL": None}, settings)
+    SETUPS[f"STS with {flag}"] = Setup("sts", WEB | {"AWS_ENDPOINT_URL": ""}, settings)
 
 
 def prepare(setup: Setup, home: Path, cloud: Cloud) -> dict[str, str]:
@@ -140,7 +140,7 @@ def prepare(setup: Setup, home: Path, cloud: Cloud) -> dict[str, str]:
         "AWS_CONTAINER_CREDENTIALS_FULL_URI": "CLOUD/task",
         "AWS_EC2_METADATA_SERVICE_ENDPOINT": "CLOUD",
     }
-    return {name: filled(value) for name, value in (machine | setup.variables).items() if value is not None}
+    return {name: filled(value) for name, value in (machine | setup.variables).items() if value}
 
 
 @pytest.mark.parametrize("name", SETUPS)
@@ -152,11 +152,11 @@ def test_the_cli_chooses_like_botocore(name: str, cli: str, tmp_path: Path) -> N
             client = botocore.session.Session().create_client("s3", config=Config(signature_version="s3v4"))
             client.list_objects_v2(Bucket="bucket")
         theirs, cloud.seen = set(cloud.seen), []
-        command = [cli, "restore", "s3://bucket/shop", tmp_path / "log"]
+        command = [cli, "restore", "s3://bucket/shop", str(tmp_path / "log")]
         with subprocess.Popen(command, env=environment, stderr=subprocess.PIPE, text=True) as ours:
             eventually(lambda: ours.poll() is not None or bool(cloud.seen))
             ours.kill()  # it would retry a tunnel
-            message = ours.stderr.read()
+            message = ours.communicate()[1]
     if setup.expected.startswith("error: "):
         assert setup.expected.removeprefix("error: ") in message
         assert not cloud.seen
