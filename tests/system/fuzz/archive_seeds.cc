@@ -10,6 +10,9 @@ namespace eventlog::test {
 void AddArchiveSeeds(std::map<std::string, Corpus>* corpora) {
   (*corpora)["aws_settings"] = {
       {"seed-profile", "[DEFAULT]\na: b\n[profile 'c']\ns3 =\n  d = \"e\\\" f\"\n# g\n"},
+      {"seed-indented", "[a]\n b = c\n   d = e\n"},
+      {"seed-repeated", "[a]\r\nb = c\r\nB = d\r\n"},
+      {"seed-command", "'a b' \"c\\\"\" d\\ e 'f"},
       {"seed-no-section", "a = b\n"}};
   std::string lines;
   for (const std::string_view value : {" {\"a\":\t[1,\r\n2]}\n", "text", "\xff"}) {
