@@ -30,7 +30,7 @@ absl::Status ParseBinlogBody(const mysql::Event& event) {
 }  // namespace
 
 FUZZ_TARGET(binlog_event) {
-  const bool is_json = mysql::BinaryJsonToText(input).ok();
+  mysql::BinaryJsonToText(input).IgnoreError();
   mysql::ReadStatement(input, "shop");
   mysql::Position::FromText(input).IgnoreError();
   if (const auto state = mysql::BinlogState::FromText(input); state.ok()) {
@@ -40,7 +40,7 @@ FUZZ_TARGET(binlog_event) {
   const absl::StatusOr<mysql::Event> event = mysql::ParseEvent(input);
   const absl::Status status = event.ok() ? ParseBinlogBody(*event) : event.status();
   EVENTLOG_ASSERT(status.ok() || absl::IsDataLoss(status));
-  return status.ok() || is_json ? Outcome::kDecoded : Outcome::kRejected;
+  return status.ok() ? Outcome::kDecoded : Outcome::kRejected;
 }
 
 }  // namespace eventlog::test
