@@ -29,6 +29,7 @@ void Gate::NotifyLeft() {
 void Gate::Update() {
   const bool is_open = why_.ok() && !is_paused_;
   if (is_open != (state_.load() < kShut)) state_.fetch_add(is_open ? -kShut : kShut);
+  shut_.store(!why_.ok());
   open_.store(is_open);
 }
 

@@ -177,7 +177,7 @@ absl::StatusOr<CompactionReport> Compactor::Compact(const std::shared_ptr<Partit
     readers->TellReaders();
     FairMutexLock lock(&mutex_);
     const bool stopped =
-        running_ == nullptr || environment_.health->poisoned() || !environment_.gate->is_open();
+        running_ == nullptr || environment_.health->poisoned() || environment_.gate->is_shut();
     done = stopped ? true : running_->Step(kStepBytes);
     if (done.ok() && !*done) continue;
     End();
@@ -185,7 +185,7 @@ absl::StatusOr<CompactionReport> Compactor::Compact(const std::shared_ptr<Partit
   }
   EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
   EVENTLOG_RETURN_IF_ERROR(done.status());
-  if (!environment_.gate->is_open())
+  if (environment_.gate->is_shut())
     return ClosedError("the log");  // abort, so that Close need not wait
   // This also removes leftover files of segments that compaction has replaced.
   EVENTLOG_RETURN_IF_ERROR(partition->RemoveBelowLogStart());
@@ -209,7 +209,7 @@ absl::Status Compactor::RemoveRecords(const TopicState& topic, absl::Span<const 
   for (RecordRemoval removal(managed, environment_.storage->files(), offsets); !removal.done();) {
     FairMutexLock lock(&mutex_);
     EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
-    if (!environment_.gate->is_open()) return ClosedError("the log");
+    if (environment_.gate->is_shut()) return ClosedError("the log");
     EVENTLOG_RETURN_IF_ERROR(topic.CheckNotDeleted());
     EVENTLOG_RETURN_IF_ERROR(removal.Step(kStepBytes));
   }

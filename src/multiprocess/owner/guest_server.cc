@@ -264,7 +264,7 @@ void GuestServer::AddLine(PolledChannel channel, const LineHello& hello) {
     return channel->Send(Response{.status = admitted, .is_queued = true});
   }
   // If the thread cannot be started, one thread serves alone, and the next line retries.
-  if (!stops_.load() && standby_thread_ == nullptr) {
+  if (!stops_.load() && !has_run_.load() && standby_thread_ == nullptr) {
     standby_thread_ = std::make_unique<Thread>();
     if (!standby_thread_->Start("eventlog-owner", [this] { Serve(/*is_standby=*/true); }).ok())
       standby_thread_.reset();

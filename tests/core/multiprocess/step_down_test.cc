@@ -117,6 +117,29 @@ TEST_CASE("an owner that is in a long call steps down only afterwards", "[shared
   CHECK(second.is_owner());
 }
 
+TEST_CASE("a request to step down does not abort a compaction", "[shared][promise:step-down]") {
+  const SharedLogDir place;
+  Log first = place.Open({}, {.between_tries = absl::Milliseconds(10)});
+  Log second = place.Open();
+  const Topic topic = Must(first.OpenTopic("t", {.cleanup_policy = CleanupPolicy::kCompact}));
+  for (const char* const value : {"old", "new"}) Must(topic.Append({.key = "k", .value = value}));
+  internal::Engine* const engine = internal::HandleAccess::State(first).get();
+  std::future<absl::Status> taken;
+  {
+    // The rest of a compaction that began before the request.
+    const internal::Call call(engine);
+    taken = std::async([&] { return TakeOver(second); });
+    REQUIRE(Eventually([&] {
+      return !engine->gate()->is_open() ||
+             taken.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+    }));
+    const auto& partition = internal::HandleAccess::State(topic)->partition(0);
+    CHECK(Must(engine->compactor()->Compact(partition)).records_removed == 1);
+  }
+  taken.wait();
+  CHECK(ReadTopic(&second, "t") == Values{"new"});
+}
+
 // Appends jobs and runs them in one process, and notes the first error.
 class Application {
  public:
