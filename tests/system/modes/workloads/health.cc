@@ -44,7 +44,7 @@ class HealthAndLineage final : public Workload {
     int64_t sum = 0;
     for (std::size_t member = 0; member < kMaxMembers; ++member) {
       const int64_t least = reported(member);
-      EVENTLOG_ASSIGN_OR_RETURN(const int64_t offset, FailingOffsetOf(NameOfRunner(member)));
+      EVENTLOG_ASSIGN_OR_RETURN(const int64_t offset, FailingOffsetOf(member));
       if (offset < least && is_current()) {
         return Violation(fmt::format("{} has reported offset {}, but its health names {}",
                                      NameOfRunner(member), least, offset));
@@ -60,11 +60,14 @@ class HealthAndLineage final : public Workload {
     return facts_.series[0].acknowledged[member];
   }
 
-  absl::StatusOr<int64_t> FailingOffsetOf(const std::string& name) {
+  absl::StatusOr<int64_t> FailingOffsetOf(std::size_t member) {
     EVENTLOG_ASSIGN_OR_RETURN(const auto runners, DescribeHealth(log_));
     for (const RunnerHealth& runner : runners) {
       const HealthReport& report = runner.report;
-      if (report.name == name && !report.records.empty()) return report.records[0].offset;
+      if (report.name != NameOfRunner(member)) continue;
+      // The successor of a lost runner has started, and has not reported yet.
+      if (report.state == HealthReport::State::kRunning) return reported(member).load();
+      if (!report.records.empty()) return report.records[0].offset;
     }
     return 0;
   }
