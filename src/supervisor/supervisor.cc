@@ -76,6 +76,11 @@ absl::Duration Supervisor::RunStep() {
   // The work must see the beginning of a catch-up.
   if (!status.ok() && request.begins_catch_up) worker_.AbandonServing();
   if (status.ok()) status = work_->Step(request, &result);
+  // Retention follows the position of a runner that has replaced this one, so nothing is lost.
+  if (ReasonOf(status) == ErrorReason::kBelowLogStart && HasMissedReplacement()) {
+    status = MakeError(ErrorReason::kGroupActive, "it has lost its name in a failover");
+    result = {};
+  }
   if (status.ok() || result.has_progressed) backoff_.Reset();
   const RunStatus now = StatusAfter(status, is_replaced, result);
   if (!status.ok()) CountTries(&result.failing);
@@ -101,6 +106,13 @@ absl::Duration Supervisor::RunStep() {
   const absl::Duration backoff = backoff_.Next(result.max_backoff);
   const bool is_real_time = options_.driver == SupervisorOptions::Driver::kThread;
   return std::max(is_real_time ? WithJitter(backoff) : backoff, result.pause);
+}
+
+bool Supervisor::HasMissedReplacement() {
+  if (options_.name.empty()) return false;
+  // A guest that was suspended learns of it only from the owner, which this call waits for.
+  log_.DescribeGroup(options_.name).IgnoreError();
+  return !work_->HoldsName();
 }
 
 RunStatus Supervisor::StatusAfter(const absl::Status& step, bool is_replaced,

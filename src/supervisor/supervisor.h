@@ -126,6 +126,7 @@ class Supervisor {
 
   // Runs one step, and returns how long to pause before the next.
   absl::Duration RunStep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_) EVENTLOG_LOCKS(mutex_);
+  bool HasMissedReplacement();
   // `is_replaced`: the step's error is that another runner has the name.
   RunStatus StatusAfter(const absl::Status& step, bool is_replaced, const StepResult& result)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_) EVENTLOG_LOCKS(mutex_);

@@ -196,9 +196,8 @@ absl::Status SinkTransfer::PollAndPut(absl::Duration timeout, MoveResult* moved)
   EVENTLOG_ASSIGN_OR_RETURN(const absl::Duration next_retry, paused_.ResumeDue(&reader_));
   const absl::Status polled = reader_.Poll(std::min(timeout, next_retry), &polled_);
   // During the poll, this replica may have lost leadership, or this connector its name. Another
-  // connector then writes to the target, and retention follows that one's position.
-  if (polled.ok() || ReasonOf(polled) == ErrorReason::kWokenUp ||
-      ReasonOf(polled) == ErrorReason::kBelowLogStart) {
+  // connector then writes to the target.
+  if (polled.ok() || ReasonOf(polled) == ErrorReason::kWokenUp) {
     EVENTLOG_RETURN_IF_ERROR(member_->CheckMembership());
   }
   if (ReasonOf(polled) != ErrorReason::kWokenUp) EVENTLOG_RETURN_IF_ERROR(polled);
