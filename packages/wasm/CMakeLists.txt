@@ -40,7 +40,8 @@ set(linux
   net/loop net/tcp_link net/tcp_transport net/tls
   console/event_stores security/digest)
 list(JOIN linux | linux)
-add_executable(broker ${src}/inspect/stored_file.cc ${src}/os/posix/system_clock.cc)
+add_executable(broker
+  ${src}/inspect/stored_file.cc ${src}/os/fallback/boot_id.cc ${src}/os/posix/system_clock.cc)
 set(components ${src}/components)
 file(GLOB kafka LIST_DIRECTORIES ON ${components}/kafka/*)
 foreach(folder client engine catalog group partition journal segment format io base)
