@@ -8,10 +8,13 @@
 #include <array>
 #include <atomic>
 #include <filesystem>
+#include <fstream>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "components/replication/machines.h"
+#include "connect/sqlite/write_lock.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/health.h"
 #include "eventlog/lineage.h"
@@ -413,6 +416,30 @@ TEST_CASE("the relay never causes SQLITE_BUSY in an application without a busy t
   }
   REQUIRE(outbox.connector().CatchUp(absl::Seconds(60)) == absl::OkStatus());
   CHECK(ReadTopic(&world.log, "t").size() == 2000);
+}
+
+TEST_CASE("a reader that avoids the write lock fails no writer, and still repairs the WAL index") {
+  const TempDir directory;
+  const Host writer(directory / "shop.db");
+  writer.Do("PRAGMA synchronous=OFF; CREATE TABLE counter(n); INSERT INTO counter VALUES (0)");
+  const Host reader(directory / "shop.db");
+  sqlite::AvoidWriteLock(reader.get());
+  int failures = 0;
+  {
+    const std::jthread reading([&reader](const std::stop_token& stop) {
+      while (!stop.stop_requested()) {
+        sqlite3_exec(reader.get(), "SELECT n FROM counter", nullptr, nullptr, nullptr);
+      }
+    });
+    for (int i = 0; i < 20'000; ++i) {
+      const char* const increment = "UPDATE counter SET n = n + 1";
+      failures += sqlite3_exec(writer.get(), increment, nullptr, nullptr, nullptr) != SQLITE_OK;
+    }
+  }
+  CHECK(failures == 0);
+  // As if the writer had crashed in the middle of the index's header.
+  std::fstream(directory / "shop.db-shm") << "torn header";
+  CHECK(reader.Get("SELECT n FROM counter") == "20000");
 }
 
 TEST_CASE("SqliteOutbox::Open rejects unsuitable databases and options") {

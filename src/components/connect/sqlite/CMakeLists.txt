@@ -5,4 +5,4 @@ set(EVENTLOG_SQLITE3 $<IF:$<TARGET_EXISTS:SQLite3::SQLite3>,SQLite3::SQLite3,SQL
 eventlog_connector(sqlite
   PACKAGES SQLite3 LIBRARIES ${EVENTLOG_SQLITE3}
   SOURCES commit_watch.cc inbox.cc outbox.cc outbox_cleaner.cc outbox_reader.cc outbox_source.cc
-          outbox_table.cc statement.cc view.cc)
+          outbox_table.cc statement.cc view.cc write_lock.cc)

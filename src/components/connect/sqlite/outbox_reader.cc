@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "connect/sqlite/write_lock.h"
 #include "eventlog/file_system.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
@@ -73,6 +74,7 @@ absl::StatusOr<OutboxReader> OutboxReader::Open(const SqliteOutboxOptions& optio
                                            " is not in WAL mode: execute PRAGMA journal_mode=WAL");
     }
   }
+  AvoidWriteLock(database);
   // The application may have just created the -wal file without syncing its directory.
   const std::string directory = reader.path_.substr(0, reader.path_.rfind('/') + 1);
   EVENTLOG_RETURN_IF_ERROR(FileSystem::Posix()->SyncDirectory(directory));
