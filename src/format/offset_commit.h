@@ -15,6 +15,9 @@
 //                                      read, from `metadata` (decimal) up to `offset` (exclusive)
 //      "__:joined:" + name or pattern  the group has subscribed to these topics. For a topic,
 //                                      `offset` is the number of partitions that it had then
+//      "__:members"                    the Kafka server has stored the group's members. Any commit
+//                                      that does not come from one of them deletes this note
+//      "__:member:" + member ID        one of those members; void without "__:members"
 #pragma once
 
 #include <cstdint>
@@ -30,6 +33,8 @@ inline constexpr uint16_t kOffsetCommitVersion = 1;
 inline constexpr std::string_view kHoldsNote = "__:holds:";
 inline constexpr std::string_view kMissedNote = "__:missed:";
 inline constexpr std::string_view kJoinedNote = "__:joined:";
+inline constexpr std::string_view kMembersNote = "__:members";
+inline constexpr std::string_view kMemberNote = "__:member:";
 inline bool IsNote(std::string_view topic) { return topic.starts_with("__:"); }
 
 struct OffsetCommitKey {

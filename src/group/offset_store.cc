@@ -25,6 +25,7 @@ void OffsetStore::Start(std::vector<CommittedOffset> offsets, int64_t upto) {
     if (offset.idle_since_ms != 0 && !live_.contains(offset.key.group)) {
       idle_since_ms_[offset.key.group] = offset.idle_since_ms;
     }
+    if (offset.key.topic == kMembersNote) may_have_members_.store(true);
     entries_.emplace_hint(entries_.end(), std::move(offset.key), std::move(offset.value));
   }
 }
@@ -35,6 +36,7 @@ void OffsetStore::Apply(const OffsetCommitKey& key, const std::optional<OffsetCo
   if (record_offset < records_.upto()) return;
   NoteUse(key.group);
   if (IsNote(key.topic)) note_changes_.fetch_add(1);
+  if (key.topic == kMembersNote) may_have_members_.store(true);
   records_.Add(record_offset, OffsetUpdate{key, value},
                [entries = &entries_](const OffsetUpdate& update) { update.AddTo(entries); });
 }

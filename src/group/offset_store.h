@@ -62,6 +62,8 @@ class OffsetStore {
   // Return notes (see offset_commit.h), which the methods above that list offsets or groups omit.
   std::vector<CommittedOffset> Notes() const EVENTLOG_LOCKS(mutex_);
   std::vector<TopicPartitionOffset> NotesOf(std::string_view group) const EVENTLOG_LOCKS(mutex_);
+  // Whether any group has had the note kMembersNote. Acquires no lock.
+  bool may_have_members() const { return may_have_members_.load(std::memory_order_acquire); }
   // Increases whenever a note may have changed. Never negative.
   int64_t note_changes() const { return note_changes_.load(std::memory_order_acquire); }
 
@@ -108,6 +110,7 @@ class OffsetStore {
   absl::Status Join(std::string_view group, bool briefly) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   std::atomic<int64_t> note_changes_{0};
+  std::atomic<bool> may_have_members_{false};
   mutable Mutex mutex_;
   Entries entries_ ABSL_GUARDED_BY(mutex_);
   InOrder<OffsetUpdate> records_ ABSL_GUARDED_BY(mutex_);

@@ -25,7 +25,7 @@ eventlog_component(kafka
     fixtures/schema_framing.cc fixtures/topic_definition.cc groups/classic_group.cc
     groups/consumer_groups.cc groups/drain.cc groups/fetch_positions.cc groups/groups.cc
     groups/live_members.cc groups/omitted_topics.cc groups/rejoin_barrier.cc groups/subscriptions.cc
-    groups/share_members.cc groups/share_offsets.cc groups/share_records.cc
+    groups/member_store.cc groups/share_members.cc groups/share_offsets.cc groups/share_records.cc
     groups/share_sessions.cc http/events.cc http/json.cc http/metrics.cc http/topic_requests.cc
     kafka_server.cc protocol/batch.cc protocol/codecs.cc protocol/crc32c.cc protocol/error_code.cc
     protocol/wire.cc registry/avro_defaults.cc registry/avro_resolution.cc registry/avro_schema.cc

@@ -278,7 +278,7 @@ const RequestHandler::Entry RequestHandler::kEntries[] = {
     {api::kJoinGroup.key, &RequestHandler::JoinGroup},
     {api::kSyncGroup.key, &RequestHandler::Later<&RequestHandler::groups_, &Groups::Sync>},
     {api::kHeartbeat.key, &RequestHandler::Now<&RequestHandler::groups_, &Groups::Heartbeat>},
-    {api::kLeaveGroup.key, &RequestHandler::Now<&RequestHandler::groups_, &Groups::Leave>},
+    {api::kLeaveGroup.key, &RequestHandler::Later<&RequestHandler::groups_, &Groups::Leave>},
     {api::kConsumerGroupHeartbeat.key,
      &RequestHandler::Later<&RequestHandler::groups_, &Groups::ConsumerGroupHeartbeat>},
     {api::kConsumerGroupDescribe.key,
@@ -356,7 +356,7 @@ void RequestHandler::ReleaseRejoins() {
 void RequestHandler::ServeInTest(Exchange exchange) {
   if (const auto unaware = live_members_.EvictIfUnaware(exchange)) {
     const internal::Call call(engine_.get());
-    if (call.status().ok()) groups_.Leave({unaware->first, unaware->second}, /*version=*/0);
+    if (call.status().ok()) groups_.Remove(unaware->first, {unaware->second});
   }
   const bool is_stale_leave = live_members_.IsStaleLeave(exchange);
   live_members_.Note(exchange);

@@ -151,6 +151,7 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
                               std::move(records_ready)));
   }));
   EVENTLOG_RETURN_IF_ERROR(service->handler_.Secure(options.security));
+  service->handler_.groups()->Restore();
   if (service->faults_ != nullptr) EVENTLOG_RETURN_IF_ERROR(service->resetter_.SaveBaseline());
   EVENTLOG_RETURN_IF_ERROR(service->brokers_.AddListener(options.advertised_address));
   for (const KafkaListener& more : options.more_listeners) {

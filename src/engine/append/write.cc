@@ -62,6 +62,7 @@ absl::Status BatchWrite::AddCommit(const WriteBatchState::CommitEntry& entry) {
   if (topic_id != 0)
     EVENTLOG_RETURN_IF_ERROR(environment_.topics->Find(offset.topic, topic_id).status());
   if (entry.group.member_id.empty()) environment_.groups->store()->NoteUseBy(entry.group.group);
+  environment_.groups->VoidMembers(entry.group.group, &commits_);
   return commits_.Add(entry.group.group, offset, now_.wall_ms,
                       environment_.options->max_record_bytes);
 }

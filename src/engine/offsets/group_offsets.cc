@@ -59,7 +59,21 @@ absl::Status GroupOffsets::Commit(const OffsetCommits& commits, Receipt* receipt
   OffsetRecords records;
   EVENTLOG_RETURN_IF_ERROR(
       records.Add(commits, environment_.time->Now().wall_ms, *environment_.options));
+  VoidMembers(commits.group, &records);
   return Write(std::move(records), NeedsSync(commits.offsets), receipt);
+}
+
+absl::Status GroupOffsets::CommitAsMember(const OffsetCommits& commits) {
+  OffsetRecords records;
+  EVENTLOG_RETURN_IF_ERROR(
+      records.Add(commits, environment_.time->Now().wall_ms, *environment_.options));
+  return Write(std::move(records), NeedsSync(commits.offsets));
+}
+
+void GroupOffsets::VoidMembers(const std::string& group, OffsetRecords* records) const {
+  if (!offsets_.may_have_members()) return;
+  OffsetCommitKey note = {group, std::string(kMembersNote), 0};
+  if (offsets_.Committed(note).has_value()) records->Add(std::move(note), std::nullopt);
 }
 
 absl::Status GroupOffsets::Check(const OffsetCommits& commits) const {

@@ -59,6 +59,11 @@ class GroupOffsets final : public CheckpointedTopic {
   // Writes the commits atomically and then applies them to store(). Here and below, `receipt` is
   // set if a guest made the request.
   absl::Status Commit(const OffsetCommits& commits, Receipt* receipt = nullptr);
+  // Like Commit, for a member that the Kafka server coordinates. It keeps the note kMembersNote.
+  absl::Status CommitAsMember(const OffsetCommits& commits);
+  // Adds the deletion of the group's kMembersNote, if it has one. The stored members of a group
+  // that another consumer or an administrator has moved must not continue at their old positions.
+  void VoidMembers(const std::string& group, OffsetRecords* records) const;
   // Checks whether Commit would accept these commits.
   absl::Status Check(const OffsetCommits& commits) const;
   // Commits offsets for several groups and appends `record` to the internal topic `topic`, in one

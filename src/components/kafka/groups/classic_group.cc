@@ -246,6 +246,7 @@ void ClassicGroup::CompleteJoin(absl::Duration now) {
   }
   for (auto& [id, member] : members_) {
     member.expires = now + member.session_timeout;
+    member.is_new = false;
     if (member.join) std::exchange(member.join, {})(CurrentGeneration(id));
   }
 }
@@ -379,6 +380,45 @@ absl::Duration ClassicGroup::NextDeadline() const {
     if (!member.join && !member.sync) next = std::min(next, member.expires);
   }
   return next;
+}
+
+MemberNotes ClassicGroup::Notes() const {
+  MemberNotes notes = {EncodeNote(GroupNote{/*is_classic=*/true, state_ == State::kStable,
+                                            generation_, protocol_type_, protocol_, leader_})};
+  for (const auto& [id, member] : members_) {
+    if (member.is_new) continue;
+    notes.members[id] =
+        EncodeNote(ClassicMemberNote{member.instance_id,
+                                     member.client.id,
+                                     member.client.host,
+                                     absl::ToInt64Milliseconds(member.session_timeout),
+                                     absl::ToInt64Milliseconds(member.rebalance_timeout),
+                                     member.protocols,
+                                     {member.assignment}});
+  }
+  return notes;
+}
+
+void ClassicGroup::Restore(const GroupNote& group, const MemberNotes& notes, absl::Duration now) {
+  for (const auto& [id, bytes] : notes.members) {
+    std::optional<ClassicMemberNote> note = DecodeNote<ClassicMemberNote>(bytes);
+    if (!note.has_value()) return members_.clear();
+    members_[id] = {.instance_id = std::move(note->instance_id),
+                    .client = {std::move(note->client_id), std::move(note->client_host)},
+                    .session_timeout = absl::Milliseconds(note->session_timeout_ms),
+                    .rebalance_timeout = absl::Milliseconds(note->rebalance_timeout_ms),
+                    .protocols = std::move(note->protocols),
+                    .assignment = std::move(note->assignment.bytes),
+                    .expires = now + absl::Milliseconds(note->session_timeout_ms),
+                    .is_new = false};
+  }
+  if (members_.empty()) return;
+  generation_ = group.generation;
+  protocol_type_ = group.protocol_type;
+  protocol_ = group.protocol;
+  leader_ = group.leader;
+  state_ = State::kStable;
+  if (!group.is_stable) PrepareRebalance(now);
 }
 
 std::string_view ClassicGroup::StateName() const {

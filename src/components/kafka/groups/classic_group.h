@@ -19,6 +19,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/time/time.h"
 #include "eventlog/log.h"
+#include "kafka/groups/member_notes.h"
 #include "kafka/protocol/error_code.h"
 #include "kafka/protocol/group_messages.h"
 #include "kafka/request/exchange.h"
@@ -54,6 +55,11 @@ class ClassicGroup {
   // Returns an infinite duration if no timeout is pending.
   absl::Duration NextDeadline() const;
 
+  // Returns the members that have been part of a generation.
+  MemberNotes Notes() const;
+  // Adds the stored members to a new group. An interrupted rebalance starts again.
+  void Restore(const GroupNote& group, const MemberNotes& notes, absl::Duration now);
+
   bool has_members() const { return !members_.empty(); }
   // Returns whether the group can be removed from memory: it has no members and no pending members.
   bool is_idle() const { return members_.empty() && pending_members_.empty(); }
@@ -77,6 +83,7 @@ class ClassicGroup {
     std::vector<JoinGroupRequest::Protocol> protocols = {};
     std::string assignment = {};
     absl::Duration expires = {};
+    bool is_new = true;   // it has not been part of a generation yet
     JoinReply join = {};  // set while the member waits for the other members to join
     SyncReply sync = {};  // set while the member waits for the group leader's assignment
   };

@@ -93,6 +93,9 @@ ConsumerGroupHeartbeatResponse ConsumerGroups::Heartbeat(
   if (const ErrorCode code = Check(request, &why); code != ErrorCode::kNone) {
     return refuse(code, std::move(why));
   }
+  const bool has_news = request.member_epoch <= kJoins || request.subscribed_topic_names ||
+                        request.subscribed_topic_regex || request.server_assignor;
+  if (has_news) store_->NoteChange(request.group_id);
   if (request.member_epoch < kJoins) {
     response.member_id = member_id;
     response.member_epoch = request.member_epoch;
@@ -130,6 +133,7 @@ ConsumerGroupHeartbeatResponse ConsumerGroups::Heartbeat(
   const ErrorCode subscribed = SubscribeWithOthers(&group->second, &member);
   if (subscribed != ErrorCode::kNone) return refuse(subscribed, "");
   const bool has_changed = Follow(request, now, &member);
+  if (has_changed || member.epoch != request.member_epoch) store_->NoteChange(request.group_id);
   // As in Kafka, a heartbeat that sets all optional fields always receives the full assignment.
   const bool is_full = request.rebalance_timeout_ms > 0 && request.topic_partitions.has_value() &&
                        request.subscribed_topic_names.has_value();
@@ -303,7 +307,7 @@ bool ConsumerGroups::Follow(const ConsumerGroupHeartbeatRequest& request, absl::
   member->membership->SetAssignment(member->assigned);
   if (change.revoked.empty()) {
     member->previous_epoch = member->epoch;
-    member->epoch = member->membership->generation();
+    member->epoch = member->restored_epoch + member->membership->generation();
   }
   return member->assigned != before || member->topic_ids != ids_before;
 }
@@ -381,12 +385,79 @@ void ConsumerGroups::Renew(const std::string& group, const std::string& member_i
 
 void ConsumerGroups::Tick(absl::Duration now) {
   for (auto group = groups_.begin(); group != groups_.end();) {
-    std::erase_if(group->second, [now](const auto& member) {
+    const auto is_late = [now](const auto& member) {
       return member.second.expires <= now || member.second.revoked_until <= now;
-    });
+    };
+    if (std::erase_if(group->second, is_late) > 0) store_->NoteChange(group->first);
     const bool is_over = group->second.empty() && groups_.size() > kMaxGroups;
     group = is_over ? groups_.erase(group) : std::next(group);
   }
+}
+
+MemberNotes ConsumerGroups::Notes(const std::string& group) const {
+  if (!Has(group)) return {};
+  MemberNotes notes = {EncodeNote(GroupNote{})};
+  for (const auto& [id, member] : groups_.at(group)) {
+    ConsumerMemberNote note = {
+        member.instance_id, member.client.id,
+        member.client.host, member.sender.user,
+        member.sender.host, member.is_away,
+        member.names,       member.regex,
+        member.assignor,    absl::ToInt64Milliseconds(member.rebalance_timeout),
+        member.epoch,       member.previous_epoch};
+    for (const auto* const partitions : {&member.assigned, &member.revoked}) {
+      for (const auto& [topic, partition] : *partitions) {
+        note.partitions.push_back(
+            {topic, member.topic_ids.at(topic), partition, partitions == &member.revoked});
+      }
+    }
+    notes.members[id] = EncodeNote(std::move(note));
+  }
+  return notes;
+}
+
+void ConsumerGroups::Restore(const std::string& group, const MemberNotes& notes,
+                             absl::Duration now) {
+  if (notes.members.empty() || engine_->offsets()->IsActive(group)) return;
+  Members members;
+  for (const auto& [id, note] : notes.members) {
+    std::optional<Member> member = Restored(group, note, now);
+    if (!member.has_value()) return;
+    members[id] = *std::move(member);
+  }
+  members.begin()->second.membership->KeepClaims();
+  groups_[group] = std::move(members);
+}
+
+std::optional<ConsumerGroups::Member> ConsumerGroups::Restored(const std::string& group,
+                                                               std::string_view bytes,
+                                                               absl::Duration now) {
+  std::optional<ConsumerMemberNote> note = DecodeNote<ConsumerMemberNote>(bytes);
+  auto membership = engine_->memberships()->Join(group, Assignor::kUniform);
+  if (!note.has_value() || !membership.ok()) return std::nullopt;
+  Member member = {.membership = *std::move(membership),
+                   .client = {note->client_id, note->client_host},
+                   .sender = {note->user, note->user_host},
+                   .instance_id = note->instance_id,
+                   .is_away = note->is_away,
+                   .names = note->names,
+                   .regex = note->regex,
+                   .assignor = note->assignor,
+                   .rebalance_timeout = absl::Milliseconds(note->rebalance_timeout_ms),
+                   .expires = now + SessionTimeout(group)};
+  if (!Subscribe(&member).ok()) return std::nullopt;
+  member.epoch = member.restored_epoch = note->epoch;
+  member.previous_epoch = note->previous_epoch;
+  std::vector<internal::TakenPartition> owned;
+  for (const auto& [topic, topic_id, partition, is_revoked] : note->partitions) {
+    (is_revoked ? member.revoked : member.assigned).push_back({topic, partition});
+    member.topic_ids[topic] = topic_id;
+    owned.push_back({{topic, partition}, topic_id});
+  }
+  if (!member.revoked.empty()) member.revoked_until = now + member.rebalance_timeout;
+  member.membership->Claim(owned);
+  member.membership->SetAssignment(member.assigned);
+  return member;
 }
 
 std::optional<ErrorCode> ConsumerGroups::CheckCommit(const OffsetCommitRequest& request) const {

@@ -20,7 +20,7 @@
 #include "absl/time/time.h"
 #include "engine/engine.h"
 #include "group/memberships.h"
-#include "kafka/groups/classic_group.h"
+#include "kafka/groups/member_store.h"
 #include "kafka/protocol/consumer_group_messages.h"
 #include "kafka/request/topic_finder.h"
 #include "kafka/security/acls.h"
@@ -35,8 +35,8 @@ class ConsumerGroups {
   static constexpr std::size_t kMaxGroups = 1000;
 
   ConsumerGroups(internal::Engine* engine, TopicFinder* topics, const Configs* configs,
-                 const Acls* acls)
-      : engine_(engine), topics_(topics), configs_(configs), acls_(acls) {}
+                 const Acls* acls, MemberStore* store)
+      : engine_(engine), topics_(topics), configs_(configs), acls_(acls), store_(store) {}
 
   // Handles a heartbeat. `now` is the current time of any monotonic clock.
   ConsumerGroupHeartbeatResponse Heartbeat(const ConsumerGroupHeartbeatRequest& request,
@@ -67,6 +67,9 @@ class ConsumerGroups {
   // time.
   void Tick(absl::Duration now);
   bool has_members() const;
+  MemberNotes Notes(const std::string& group) const;
+  // Adds the stored members with their partitions, unless the group has other members.
+  void Restore(const std::string& group, const MemberNotes& notes, absl::Duration now);
   void Clear() { groups_.clear(); }
 
  private:
@@ -87,6 +90,7 @@ class ConsumerGroups {
     absl::Duration rebalance_timeout = {};
     int32_t epoch = 0;
     int32_t previous_epoch = 0;
+    int32_t restored_epoch = 0;  // added to the group's generation, which a restart resets
     std::vector<TopicPartition> assigned = {};  // sorted
     // ids of the topics in `assigned`, to detect recreated topics
     std::map<std::string, int32_t> topic_ids = {};
@@ -102,6 +106,8 @@ class ConsumerGroups {
   ErrorCode Join(const ConsumerGroupHeartbeatRequest& request, const ClientIdentity& client,
                  const std::string& member_id);
   ErrorCode Leave(const ConsumerGroupHeartbeatRequest& request, absl::Duration now);
+  std::optional<Member> Restored(const std::string& group, std::string_view bytes,
+                                 absl::Duration now);
   // Returns kFencedInstanceId if another member holds this instance id.
   static ErrorCode CheckInstance(const Members& members, const std::string& member_id,
                                  const std::optional<std::string>& instance_id);
@@ -129,6 +135,7 @@ class ConsumerGroups {
   TopicFinder* const topics_;
   const Configs* const configs_;
   const Acls* const acls_;
+  MemberStore* const store_;
   std::map<std::string, Members, std::less<>> groups_;  // includes empty groups
   int64_t last_member_ = 0;
 };

@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "base/text.h"
+#include "engine/call.h"
 #include "fmt/format.h"
 #include "kafka/request/follower.h"
 #include "kafka/security/sasl.h"
@@ -106,6 +107,29 @@ void Groups::PublishMembers(const std::string& name) {
                                                       : known->second.Readers());
 }
 
+MemberNotes Groups::NotesOf(const std::string& name) const {
+  const auto classic = groups_.find(name);
+  const bool is_classic = classic != groups_.end() && classic->second.has_members();
+  return is_classic ? classic->second.Notes() : consumer_groups_.Notes(name);
+}
+
+void Groups::Restore() {
+  for (const auto& stored : store_.Load()) {
+    const std::string& name = stored.first;
+    store_.NoteChange(name);  // deletes the notes of the members that are not restored
+    const std::optional<GroupNote> note = DecodeNote<GroupNote>(stored.second.group);
+    if (!note.has_value() || !engine_->shares()->CheckHasOffsets(name).ok()) continue;
+    if (!note->is_classic) {
+      consumer_groups_.Restore(name, stored.second, now());
+    } else if (engine_->offsets()->Join(name).ok()) {
+      Change(name, [&](ClassicGroup* group) { group->Restore(*note, stored.second, now()); });
+      if (!groups_.contains(name)) engine_->offsets()->Leave(name);
+      PublishMembers(name);
+    }
+  }
+  ScheduleTick();
+}
+
 void Groups::Join(Exchange exchange, const JoinGroupRequest& request) {
   const auto refuse = [&](ErrorCode code) {
     JoinGroupResponse response;
@@ -126,6 +150,8 @@ void Groups::Join(Exchange exchange, const JoinGroupRequest& request) {
   if (!taken.ok()) return refuse(CodeOfJoin(taken, ErrorCode::kGroupMaxSizeReached));
   engine_->groups()->NoteMember();
   consumer_groups_.Forget(request.group_id);
+  store_.NoteChange(request.group_id);
+  store_.Hold(request.group_id, &exchange);
   Change(request.group_id, [&](ClassicGroup* group) {
     const int16_t version = exchange.version();
     const ClientIdentity client = exchange.client();
@@ -140,6 +166,8 @@ void Groups::Join(Exchange exchange, const JoinGroupRequest& request) {
 }
 
 void Groups::Sync(Exchange exchange, const SyncGroupRequest& request) {
+  store_.NoteChange(request.group_id);
+  store_.Hold(request.group_id, &exchange);
   const auto waiting = std::make_shared<Exchange>(std::move(exchange));
   Change(request.group_id, [&](ClassicGroup* group) {
     group->Sync(request, now(),
@@ -152,6 +180,7 @@ void Groups::ConsumerGroupHeartbeat(Exchange exchange,
                                     const ConsumerGroupHeartbeatRequest& request) {
   const auto classic = groups_.find(request.group_id);
   if (classic != groups_.end() && classic->second.is_idle()) groups_.erase(classic);
+  store_.Hold(request.group_id, &exchange);
   exchange.Answer(
       consumer_groups_.Heartbeat(request, exchange.client(), Sasl::SenderOf(exchange), now()));
   ScheduleTick();
@@ -169,24 +198,30 @@ HeartbeatResponse Groups::Heartbeat(const HeartbeatRequest& request) {
   return response;
 }
 
-LeaveGroupResponse Groups::Leave(const LeaveGroupRequest& request, int16_t version) {
+ErrorCode Groups::Remove(const std::string& group, const LeaveGroupRequest::Member& member) {
+  store_.NoteChange(group);
+  if (consumer_groups_.Has(group)) return consumer_groups_.Leave(group, member);
+  ErrorCode code = ErrorCode::kNone;
+  Change(group, [&](ClassicGroup* classic) { code = classic->Leave(member, now()); });
+  PublishMembers(group);
+  return code;
+}
+
+void Groups::Leave(Exchange exchange, const LeaveGroupRequest& request) {
+  const internal::Call call(engine_);
+  if (!call.status().ok()) return exchange.Close();
   LeaveGroupResponse response;
   std::vector<LeaveGroupRequest::Member> leaving = request.members;
   constexpr int16_t kManyMembers = 3;
-  const bool is_old = version < kManyMembers;
+  const bool is_old = exchange.version() < kManyMembers;
   if (is_old) leaving.push_back({request.member_id, {}, {}});
   for (const LeaveGroupRequest::Member& member : leaving) {
-    ErrorCode code = ErrorCode::kNone;
-    if (consumer_groups_.Has(request.group_id)) {
-      code = consumer_groups_.Leave(request.group_id, member);
-    } else {
-      Change(request.group_id, [&](ClassicGroup* group) { code = group->Leave(member, now()); });
-    }
+    const ErrorCode code = Remove(request.group_id, member);
     response.members.push_back({member.member_id, member.group_instance_id, code});
     if (is_old) response.error_code = code;
   }
-  PublishMembers(request.group_id);
-  return response;
+  store_.Hold(request.group_id, &exchange);
+  exchange.Answer(std::move(response));
 }
 
 ErrorCode Groups::CheckCommit(const OffsetCommitRequest& request) {
@@ -197,7 +232,7 @@ ErrorCode Groups::CheckCommit(const OffsetCommitRequest& request) {
   if (checked.has_value()) return *checked;
   const auto group = groups_.find(request.group_id);
   if (group != groups_.end()) return group->second.CheckCommit(request);
-  // The coordinator does not know the group, for example after a restart. UNKNOWN_MEMBER_ID makes a
+  // The coordinator does not know the group, for example after a reset. UNKNOWN_MEMBER_ID makes a
   // consumer rejoin, with both the classic and the KIP-848 protocol.
   return request.generation_id < 0 ? ErrorCode::kNone : ErrorCode::kUnknownMemberId;
 }
@@ -254,7 +289,7 @@ OffsetCommitResponse Groups::Commit(const OffsetCommitRequest& request, ErrorCod
       return Lists(commits, key);
     };
     return transactions_->Override(TransactionCoordinator::Fate::kSuperseded, is_committed, [&] {
-      return CodeOfCommit(is_member ? engine_->groups()->Commit(commits)
+      return CodeOfCommit(is_member ? engine_->groups()->CommitAsMember(commits)
                                     : engine_->groups()->Alter(commits.group, commits.offsets),
                           engine_);
     });
@@ -513,6 +548,7 @@ void Groups::Tick() {
     if (group.NextDeadline() <= now()) names.push_back(name);
   }
   for (const std::string& name : names) {
+    store_.NoteChange(name);
     Change(name, [this](ClassicGroup* group) { group->Tick(now()); });
     PublishMembers(name);
   }

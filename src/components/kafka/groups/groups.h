@@ -1,5 +1,5 @@
-// The group coordinator for Kafka clients. Offsets are stored in the log. Membership is held only
-// in memory and is lost on restart.
+// The group coordinator for Kafka clients. The log stores the offsets, and the members of all but
+// share groups.
 #pragma once
 
 #include <functional>
@@ -16,6 +16,7 @@
 #include "kafka/groups/classic_group.h"
 #include "kafka/groups/consumer_groups.h"
 #include "kafka/groups/live_members.h"
+#include "kafka/groups/member_store.h"
 #include "kafka/groups/share_members.h"
 #include "kafka/protocol/group_messages.h"
 #include "kafka/request/exchange.h"
@@ -35,17 +36,21 @@ class Groups {
         topics_(topics),
         transactions_(transactions),
         loop_(loop),
-        consumer_groups_(engine, topics, configs, acls),
+        store_(engine, loop, [this](const std::string& group) { return NotesOf(group); }),
+        consumer_groups_(engine, topics, configs, acls, &store_),
         share_members_(engine, topics, configs) {}
   // Removes all Kafka clients from their groups in the log.
   ~Groups() { Clear(); }
   Groups(const Groups&) = delete;
   Groups& operator=(const Groups&) = delete;
 
+  // Adds the stored members. Call it before the first request, while holding a Call.
+  void Restore();
   void Join(Exchange exchange, const JoinGroupRequest& request);
   void Sync(Exchange exchange, const SyncGroupRequest& request);
   HeartbeatResponse Heartbeat(const HeartbeatRequest& request);
-  LeaveGroupResponse Leave(const LeaveGroupRequest& request, int16_t version);
+  void Leave(Exchange exchange, const LeaveGroupRequest& request);
+  ErrorCode Remove(const std::string& group, const LeaveGroupRequest::Member& member);
   void ConsumerGroupHeartbeat(Exchange exchange, const ConsumerGroupHeartbeatRequest& request);
   DescribeGroupsResponse Describe(const DescribeGroupsRequest& request, int16_t version)
       EVENTLOG_LOCKS(mutex_);
@@ -100,6 +105,7 @@ class Groups {
   // Calls `change` with the group. If the group has become empty, unregisters it from the offset
   // store, and may remove it from memory.
   void Change(const std::string& name, const std::function<void(ClassicGroup*)>& change);
+  MemberNotes NotesOf(const std::string& name) const;
   // Reports the group's members to the engine. Call it whenever they may have changed.
   void PublishMembers(const std::string& name);
   absl::Duration now() const { return engine_->clock()->Monotonic(); }
@@ -109,6 +115,7 @@ class Groups {
   TopicFinder* const topics_;
   TransactionCoordinator* const transactions_;
   net::Loop* const loop_;
+  MemberStore store_;
   ConsumerGroups consumer_groups_;
   ShareMembers share_members_;
   std::map<std::string, ClassicGroup, std::less<>> groups_;  // classic-protocol groups

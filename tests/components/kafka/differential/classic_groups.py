@@ -51,12 +51,9 @@ class ClassicGroup(History):
         }
 
     def before_restart(self):
-        """Only Kafka remembers members and empty groups."""
-        for member in self.members:
-            if member.is_joined:
-                self.call("LeaveGroup", 5, GroupId=self.group, Members=[member.fields()])
-                member.is_joined = False
-        self.delete_group()
+        """Listed: only Kafka remembers an empty group."""
+        if not self.joined():
+            self.delete_group()
 
     def joined(self):
         return [member for member in self.members if member.is_joined]

@@ -46,11 +46,9 @@ class ConsumerGroup(History):
         }
 
     def before_restart(self):
-        """Only Kafka remembers members and empty groups."""
-        self.end_absence()
-        for member in self.joined():
-            self.heartbeat(member, LEAVES)
-        self.delete_group()
+        """Listed: only Kafka remembers an empty group."""
+        if not self.joined() and self.away is None:
+            self.delete_group()
 
     def joined(self):
         return [member for member in self.members if member.is_joined]
