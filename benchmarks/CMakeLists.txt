@@ -41,7 +41,7 @@ set_source_files_properties(workloads/kafka.cc PROPERTIES  # false reports about
   COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 target_include_directories(bench PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}
-  ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/src/components)  # to encode Kafka requests
+  ${PROJECT_SOURCE_DIR}/src ${EVENTLOG_GROUP_FOLDERS})  # to encode Kafka requests
 target_include_directories(bench SYSTEM PRIVATE ${EVENTLOG_LMDB_INCLUDE})
 target_compile_definitions(bench PRIVATE
   EVENTLOG_BENCH_COMPILER="${CMAKE_CXX_COMPILER}"

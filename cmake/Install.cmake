@@ -18,7 +18,7 @@ foreach(name continuous_backup event_store streams text net lz4)  # the last thr
   endif()
 endforeach()
 if(TARGET eventlog_kafka)
-  install(TARGETS eventlog_kafka eventlog_replication_tcp
+  install(TARGETS eventlog_kafka eventlog_kafka_server eventlog_replication_tcp
     EXPORT eventlog_kafka
     ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT eventlog_library)
   install(EXPORT eventlog_kafka NAMESPACE eventlog:: FILE eventlogKafkaTargets.cmake

@@ -18,7 +18,7 @@ function(eventlog_install_pc target)
   list(FILTER links EXCLUDE REGEX "BUILD_INTERFACE|^::@|^$|NOTFOUND")
   # pkgconf before 1.9 walks every path through the dependencies, which takes seconds. Leave out
   # the packages that another one requires.
-  if(links MATCHES "eventlog_(connect|net|replication|testing)")
+  if(links MATCHES "eventlog_(connect|kafka_server|net|replication|testing)")
     list(REMOVE_ITEM links eventlog)
   endif()
   if(absl::statusor IN_LIST links)
@@ -52,7 +52,7 @@ endfunction()
 
 eventlog_install_pc(eventlog)
 foreach(name testing replication connect continuous_backup event_store streams text net lz4 kafka
-        replication_tcp coordination_etcd coordination_zookeeper ${connectors})
+        kafka_server replication_tcp coordination_etcd coordination_zookeeper ${connectors})
   if(TARGET eventlog_${name})
     eventlog_install_pc(eventlog_${name})
   endif()

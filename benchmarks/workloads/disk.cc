@@ -29,8 +29,7 @@ Measurement AppendVersusSync(const std::string& parent, int64_t count) {
   const Scratch scratch(parent);
   const OpenedTopic opened(scratch / "log", Durability::kDisk);
   SyncedFile file(scratch / "file", kSyncedBlocks);
-  return InTurn(
-      count, [&] { AppendSingly(opened.topic, 1); }, [&] { file.WriteBlocks(); });
+  return InTurn(count, [&] { AppendSingly(opened.topic, 1); }, [&] { file.WriteBlocks(); });
 }
 
 Measurement AppendVersusPeer(const std::string& parent, int64_t count, OpenStore open) {
@@ -38,8 +37,7 @@ Measurement AppendVersusPeer(const std::string& parent, int64_t count, OpenStore
   const Scratch theirs(parent);
   const OpenedTopic opened(ours.path(), Durability::kDisk);
   const auto store = open(theirs.path(), Commits::kDisk);
-  return InTurn(
-      count, [&] { AppendSingly(opened.topic, 1); }, [&] { store->Append(1, kValue); });
+  return InTurn(count, [&] { AppendSingly(opened.topic, 1); }, [&] { store->Append(1, kValue); });
 }
 
 // Returns the records per second of `writers` threads, each of which waits for every record.
@@ -98,8 +96,7 @@ Measurement WriteVersusSync(const std::string& parent, int64_t count) {
     batch.Append(opened.topic, {.value = kValue, .partition = i});
   }
   SyncedFile file(scratch / "file", kSyncedBlocks);
-  return InTurn(
-      count, [&] { Check(opened.log.Write(batch)); }, [&] { file.WriteBlocks(); });
+  return InTurn(count, [&] { Check(opened.log.Write(batch)); }, [&] { file.WriteBlocks(); });
 }
 
 // Returns the maximum and the median latency, while the journal fills up several times.
@@ -145,18 +142,14 @@ Benchmarks DiskBenchmarks(const Settings& settings) {
        .versus = "one writer",
        .bar = AtLeast(8, 16),
        .measure =
-           [=] {
-             return Measurement{Writers(parent, 64, calls * 16), Writers(parent, 1, calls)};
-           },
+           [=] { return Measurement{Writers(parent, 64, calls * 16), Writers(parent, 1, calls)}; },
        .remark = "threads that wait for each of their records"},
       {.name = "append_disk_async_vs_1",
        .unit = kPerSecond,
        .versus = "one writer that waits for each record",
        .bar = AtLeast(200, 400),
        .measure =
-           [=] {
-             return Measurement{InFlight(parent, calls * 300), Writers(parent, 1, calls)};
-           },
+           [=] { return Measurement{InFlight(parent, calls * 300), Writers(parent, 1, calls)}; },
        .remark = "one thread with about 10,000 sends under way"},
       {.name = "append_disk_64_partitions_vs_1",
        .unit = kMicros,

@@ -263,10 +263,7 @@ Benchmarks EventStoreBenchmarks(const Settings& settings) {
        .unit = "million events/s",
        .versus = table,
        .bar = AtLeast(5, 10),
-       .measure =
-           [=] {
-             return Measurement{ours().CatchUpMillions(), sqlite().CatchUpMillions()};
-           },
+       .measure = [=] { return Measurement{ours().CatchUpMillions(), sqlite().CatchUpMillions()}; },
        .remark = "position, stream, type and data, in pages of 1,000, from the page cache"},
       {.name = "event_store_load_vs_sqlite",
        .unit = "microseconds",

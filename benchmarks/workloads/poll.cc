@@ -109,28 +109,19 @@ Benchmarks PollBenchmarks(const Settings& settings) {
        .unit = "million records/s",
        .versus = kScan,
        .bar = AtLeast(0.8, 1.0),
-       .measure =
-           [=] {
-             return Measurement{large->Poll(), large->Scan()};
-           },
+       .measure = [=] { return Measurement{large->Poll(), large->Scan()}; },
        .remark = "larger than the batch cache, in the page cache"},
       {.name = "poll_cached_vs_lmdb_scan",
        .unit = "million records/s",
        .versus = kScan,
        .bar = AtLeast(1.3, 1.7),
-       .measure =
-           [=] {
-             return Measurement{small->PollAgain(kTimes), small->Scan(kTimes)};
-           },
+       .measure = [=] { return Measurement{small->PollAgain(kTimes), small->Scan(kTimes)}; },
        .remark = "2.5 MB, by a second consumer, again and again"},
       {.name = "poll_cold_vs_read",
        .unit = "million records/s",
        .versus = "read(2) of the same files, 256 KiB at a time",
        .bar = AtLeast(0.8, 0.95),
-       .measure =
-           [=] {
-             return Measurement{large->PollCold(), large->ReadCold()};
-           },
+       .measure = [=] { return Measurement{large->PollCold(), large->ReadCold()}; },
        .remark = "out of the page cache; what the host caches is its own affair"},
   };
 }

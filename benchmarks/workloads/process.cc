@@ -95,14 +95,12 @@ class Process {
 
 Benchmarks Peers(const Process& process) {
   const auto versus_peer = [&](const char* name, const char* versus, OpenStore open, int64_t part) {
-    return Benchmark{.name = name,
-                     .unit = kMillions,
-                     .versus = versus,
-                     .measure =
-                         [=] {
-                           return Measurement{process.Eventlog(), process.Peer(open, part)};
-                         },
-                     .remark = "one record per write; both survive SIGKILL"};
+    return Benchmark{
+        .name = name,
+        .unit = kMillions,
+        .versus = versus,
+        .measure = [=] { return Measurement{process.Eventlog(), process.Peer(open, part)}; },
+        .remark = "one record per write; both survive SIGKILL"};
   };
   return {versus_peer("append_process_vs_rocksdb", "RocksDB, sync off", OpenRocksDb, 4),
           versus_peer("append_process_vs_leveldb", "LevelDB, sync off", OpenLevelDb, 4),
@@ -118,64 +116,43 @@ Benchmarks ProcessBenchmarks(const Settings& settings) {
        .unit = kMillions,
        .versus = "LMDB, one record per transaction, WRITEMAP|NOSYNC|APPEND",
        .bar = AtLeast(8, 10),
-       .measure =
-           [=] {
-             return Measurement{process.Eventlog(), process.Peer(OpenLmdb)};
-           },
+       .measure = [=] { return Measurement{process.Eventlog(), process.Peer(OpenLmdb)}; },
        .remark = "both survive SIGKILL, neither a power cut; LMDB has no checksums and may be "
                  "corrupt after one"},
       {.name = "append_process_vs_ring",
        .unit = kMillions,
        .versus = kRing,
        .bar = AtLeast(0.6, 0.85),
-       .measure =
-           [=] {
-             return Measurement{process.Eventlog(), process.OneRing()};
-           },
+       .measure = [=] { return Measurement{process.Eventlog(), process.OneRing()}; },
        .remark = "the ring keeps neither offsets nor time, locks nothing and refuses nothing"},
       {.name = "append_process_4_partitions_vs_1",
        .unit = kMillions,
        .versus = "one partition",
        .bar = AtLeast(0.85, 1.0),
-       .measure =
-           [=] {
-             return Measurement{process.Eventlog(4), process.Eventlog()};
-           },
+       .measure = [=] { return Measurement{process.Eventlog(4), process.Eventlog()}; },
        .remark = "by the hash of the key"},
       {.name = "append_process_1000_active_partitions_vs_1",
        .unit = kMillions,
        .versus = "one partition",
        .bar = AtLeast(0.3, 0.6),
-       .measure =
-           [=] {
-             return Measurement{process.Eventlog(kActive), process.Eventlog()};
-           },
+       .measure = [=] { return Measurement{process.Eventlog(kActive), process.Eventlog()}; },
        .remark = "by the hash of the key, so that every append goes to another"},
       {.name = "append_many_process_vs_ring",
        .unit = kMillions,
        .versus = kRing,
        .bar = AtLeast(0.85, 1.1),
-       .measure =
-           [=] {
-             return Measurement{process.Spans(16), process.OneRing()};
-           },
+       .measure = [=] { return Measurement{process.Spans(16), process.OneRing()}; },
        .remark = "AppendAll of 16 records; the ring one by one, which costs it nothing"},
       {.name = "append_memory_vs_process",
        .unit = kMillions,
        .versus = "a log on disk, process durability",
        .bar = AtLeast(1.0, 1.5),
-       .measure =
-           [=] {
-             return Measurement{process.Memory(), process.Eventlog()};
-           }},
+       .measure = [=] { return Measurement{process.Memory(), process.Eventlog()}; }},
       {.name = "append_two_partitions_two_threads_vs_rings",
        .unit = kMillions,
        .versus = "two rings, each with a thread",
        .bar = AtLeast(0.6, 0.85),
-       .measure =
-           [=] {
-             return Measurement{process.TwoThreads(), process.TwoRings()};
-           }},
+       .measure = [=] { return Measurement{process.TwoThreads(), process.TwoRings()}; }},
   };
   for (Benchmark& benchmark : Peers(process)) benchmarks.push_back(std::move(benchmark));
   return benchmarks;

@@ -259,6 +259,7 @@ class Connector {
   // be started; Unimplemented: the log is a Kafka cluster (see OpenKafka).
   [[nodiscard]] static absl::StatusOr<Connector> Start(Log& log, std::unique_ptr<SourceTask> source,
                                                        const ConnectorOptions& options);
+  // The same for a sink.
   [[nodiscard]] static absl::StatusOr<Connector> Start(Log& log, std::unique_ptr<SinkTask> sink,
                                                        const ConnectorOptions& options);
 

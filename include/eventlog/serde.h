@@ -52,17 +52,16 @@ struct Serde<std::string> {
 
 // Numbers are big-endian and fixed-width.
 template <typename T>
-requires std::same_as<T, bool> || std::same_as<T, int32_t> || std::same_as<T, int64_t> ||
-    std::same_as<T, float> || std::same_as<T, double>
-struct Serde<T> : serde_internal::Number<T> {
-};
+  requires std::same_as<T, bool> || std::same_as<T, int32_t> || std::same_as<T, int64_t> ||
+           std::same_as<T, float> || std::same_as<T, double>
+struct Serde<T> : serde_internal::Number<T> {};
 
 // Protobuf messages.
 template <typename T>
-requires requires(const T& message, T* parsed, std::string* out) {
-  message.AppendToString(out);
-  parsed->ParseFromArray(out->data(), 0);
-}
+  requires requires(const T& message, T* parsed, std::string* out) {
+    message.AppendToString(out);
+    parsed->ParseFromArray(out->data(), 0);
+  }
 struct Serde<T> {
   static void Serialize(const T& value, std::string* out) { value.AppendToString(out); }
   static absl::StatusOr<T> Deserialize(std::string_view bytes) {

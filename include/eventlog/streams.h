@@ -153,6 +153,7 @@ class Streams {
       const StateStoreHandle<K, V>& store) const {
     return Open<K, V>(store.topology_, store.store_);
   }
+  // The same for a window store.
   template <typename K, typename V>
   [[nodiscard]] absl::StatusOr<ReadOnlyKeyValueStore<Windowed<K>, V>> Store(
       const WindowStoreHandle<K, V>& store) const {

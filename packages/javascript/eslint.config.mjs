@@ -15,7 +15,7 @@ export default defineConfig(
   },
   {
     // The build concatenates these files into one script.
-    files: ['src/components/kafka/console/page/*.js'],
+    files: ['src/services/kafka/console/page/*.js'],
     languageOptions: { sourceType: 'script' },
     rules: { '@typescript-eslint/no-unused-vars': ['error', { vars: 'local' }] },
   },

@@ -1,4 +1,4 @@
-# Builds the test broker as one WebAssembly file. ./build runs this; src/components/wasm has the
+# Builds the test broker as one WebAssembly file. ./build runs this; src/test_broker/wasm has the
 # code.
 cmake_minimum_required(VERSION 3.25...4.4)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
@@ -31,7 +31,7 @@ include_directories(SYSTEM one_thread
 include(libraries.cmake)
 
 # Compile whole folders, so that a new Linux-only file is noticed immediately. The following files
-# are excluded: src/components/wasm replaces the parts of them that a memory log needs.
+# are excluded: src/test_broker/wasm replaces the parts of them that a memory log needs.
 set(linux
   base/checksum_avx2 io/secret_file
   client/log_backup engine/engine_read_only engine/engine_shared tailing/log_tailer
@@ -42,13 +42,13 @@ set(linux
 list(JOIN linux | linux)
 add_executable(broker
   ${src}/inspect/stored_file.cc ${src}/os/fallback/boot_id.cc ${src}/os/posix/system_clock.cc)
-set(components ${src}/components)
-file(GLOB kafka LIST_DIRECTORIES ON ${components}/kafka/*)
+file(GLOB kafka LIST_DIRECTORIES ON ${src}/services/kafka/* ${src}/test_broker/*)
+list(FILTER kafka EXCLUDE REGEX /wasm$)
 foreach(folder client engine catalog group partition journal segment format io base)
   list(APPEND folders ${src}/${folder})
 endforeach()
-foreach(folder IN LISTS folders kafka ITEMS ${components}/kafka ${components}/net
-        ${components}/text)
+foreach(folder IN LISTS folders kafka ITEMS ${src}/services/kafka ${src}/test_broker
+        ${src}/support/net ${src}/support/text)
   set(patterns ${folder}/*.cc)
   if(folder STREQUAL ${src}/engine)
     list(APPEND patterns ${folder}/*/*.cc)
@@ -61,12 +61,12 @@ foreach(folder IN LISTS folders kafka ITEMS ${components}/kafka ${components}/ne
     set_source_files_properties(${sources} PROPERTIES UNITY_GROUP ${group})
   endif()
 endforeach()
-add_subdirectory(${components}/wasm wasm)
+add_subdirectory(${src}/test_broker/wasm wasm)
 set_target_properties(broker PROPERTIES SUFFIX .wasm UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 
-include(${components}/kafka/console/page.cmake)
+include(${src}/services/kafka/console/page.cmake)
 target_include_directories(broker PRIVATE
-  ${root}/include ${src} ${components} ${PROJECT_BINARY_DIR})
+  ${root}/include ${src} ${src}/services ${src}/support ${PROJECT_BINARY_DIR})
 target_compile_definitions(broker PRIVATE FMT_HEADER_ONLY JSON_NOEXCEPTION)
 target_compile_options(broker PRIVATE -Wall -Werror)
 list(TRANSFORM emulated PREPEND wasi-emulated-)

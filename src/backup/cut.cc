@@ -14,6 +14,7 @@
 #include "format/watermark_note.h"
 #include "group/share_groups.h"
 #include "inspect/stored_file.h"
+#include "journal/arena_reader.h"
 #include "segment/list_segments.h"
 
 namespace eventlog::inline v1::internal {

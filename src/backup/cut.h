@@ -20,10 +20,10 @@
 #include "backup/live_journal.h"
 #include "backup/partition_contents.h"
 #include "eventlog/file_system.h"
+#include "format/arena_contents.h"
 #include "format/catalog_file.h"
 #include "format/checkpoint.h"
 #include "format/file_names.h"
-#include "journal/arena_reader.h"
 
 namespace eventlog::inline v1::internal {
 

@@ -19,7 +19,7 @@
 #include "format/file_names.h"
 #include "format/identity.h"
 #include "format/journal_group.h"
-#include "segment/batch_reader.h"
+#include "format/stored_batch.h"
 
 namespace eventlog::inline v1::internal {
 

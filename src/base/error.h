@@ -61,4 +61,10 @@ inline bool IsDiskFull(const absl::Status& status) {
   return ReasonOf(status) == ErrorReason::kDiskFull;
 }
 
+// Whether the error means that the bytes were read but are corrupt or have a newer format, as
+// opposed to an I/O error.
+inline bool IsDamage(const absl::Status& status) {
+  return absl::IsDataLoss(status) || absl::IsUnimplemented(status);
+}
+
 }  // namespace eventlog::inline v1::internal

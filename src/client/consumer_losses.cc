@@ -3,6 +3,7 @@
 
 #include "client/consumer_state.h"
 #include "client/losses.h"
+#include "engine/local_mutations.h"
 #include "group/holds.h"
 
 namespace eventlog::inline v1::internal {
@@ -34,8 +35,8 @@ absl::Status ConsumerState::ReportLosses() {
     losses.AddTombstones(partition, note->metadata, note->offset, *fetcher->position());
     reported_notes.push_back({std::move(name), partition.partition, kDeletesNote});
   }
-  if (!moved.empty() && !options_.group.empty() && !Commit(std::move(moved)).ok()) {
-    uncommitted_ = true;
+  if (!moved.empty() && !options_.group.empty() && !committer_.Commit(std::move(moved)).ok()) {
+    committer_.NotePosition(true);
   }
   if (!reported_notes.empty()) {
     engine_

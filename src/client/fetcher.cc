@@ -106,7 +106,7 @@ absl::StatusOr<bool> PartitionFetcher::Fetch(const FetchLimits& limits,
   // Deliver the buffered batches first, because reading may block or fail. They must not outlive a
   // deletion or an erasure of their records.
   if (*position_ < partition()->log_start_offset() ||
-      rewrite_version_ != partition()->rewrite_version()) {
+      rewrite_version_ != partition()->segment_set().rewrite_version()) {
     DropBatches();
   }
   if (batches_.empty()) EVENTLOG_RETURN_IF_ERROR(FillBatches(limits.fetch_bytes));
@@ -160,7 +160,7 @@ void PartitionFetcher::Forget() {
 
 absl::Status PartitionFetcher::FillBatches(int64_t max_bytes) {
   const int64_t bytes = std::min(fetch_bytes_, max_bytes);
-  rewrite_version_ = partition()->rewrite_version();
+  rewrite_version_ = partition()->segment_set().rewrite_version();
   for (;;) {
     EVENTLOG_RETURN_IF_ERROR(partition()->Read(*position_, bytes, &cursor_, &batches_));
     // Another thread may have published a newer epoch since CheckPosition. If its records were

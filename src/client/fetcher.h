@@ -22,7 +22,7 @@
 #include "client/record_pins.h"
 #include "eventlog/options.h"
 #include "eventlog/record.h"
-#include "segment/batch_reader.h"
+#include "format/stored_batch.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -132,5 +132,15 @@ class PartitionFetcher : public PartitionOffsets {
   std::string_view left_ = {};
   Origin origin_;
 };
+
+using Fetchers = std::vector<std::unique_ptr<PartitionFetcher>>;
+
+inline std::vector<TopicPartition> PartitionsOf(const Fetchers& fetchers) {
+  std::vector<TopicPartition> partitions;
+  for (const auto& fetcher : fetchers) {
+    partitions.push_back({*fetcher->topic()->name(), fetcher->number()});
+  }
+  return partitions;
+}
 
 }  // namespace eventlog::inline v1::internal

@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "engine/engine.h"
+#include "engine/local_mutations.h"
 #include "eventlog/status_macros.h"
 #include "group/holds.h"
 

@@ -11,6 +11,7 @@
 #include "client/job_index_topic.h"
 #include "client/job_scanner.h"
 #include "engine/call.h"
+#include "engine/local_mutations.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/dead_jobs.h"
 #include "fmt/format.h"

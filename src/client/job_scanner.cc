@@ -5,7 +5,9 @@
 
 #include "base/error.h"
 #include "engine/call.h"
+#include "engine/local_mutations.h"
 #include "engine/topics/topic_state.h"
+#include "partition/sealed_batches.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -104,10 +106,7 @@ absl::StatusOr<int64_t> JobScanner::EndOfWaiting(const JobRange& range, absl::Ti
   if (range.end - range.begin <= kExactlyCounted || partition->transactions().has_any()) {
     return range.begin;
   }
-  for (const auto& segment : partition->segments()) {
-    const bool may_have_gaps = segment->name().is_replacement();
-    if (may_have_gaps && segment->next_offset() > range.begin) return range.begin;
-  }
+  if (IsRewrittenFrom(*partition, range.begin)) return range.begin;
   EVENTLOG_ASSIGN_OR_RETURN(
       const int64_t later,
       partition->OffsetForTimestamp(absl::ToUnixMillis(now) + 1, /*from=*/range.begin));

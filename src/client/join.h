@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "engine/engine.h"
+#include "engine/offsets/group_offsets.h"
 #include "eventlog/status_macros.h"
 
 namespace eventlog::inline v1::internal {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "client/losses.h"
+#include "engine/local_mutations.h"
 #include "engine/topics/topic_state.h"
 #include "format/offset_commit.h"
 #include "group/subscription.h"

@@ -5,6 +5,7 @@
 #include "base/own_log.h"
 #include "client/handle_access.h"
 #include "engine/call.h"
+#include "engine/local_mutations.h"
 #include "engine/offsets/log_lineage.h"
 #include "group/holds.h"
 

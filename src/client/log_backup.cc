@@ -7,6 +7,8 @@
 #include "base/error.h"
 #include "engine/call.h"
 #include "engine/cluster_handles.h"
+#include "engine/maintenance/checkpointer.h"
+#include "engine/topics/topic_manager.h"
 #include "eventlog/log.h"
 
 namespace eventlog::inline v1 {

@@ -9,10 +9,12 @@
 #include "client/record_copier.h"
 #include "engine/append/write_batch_state.h"
 #include "engine/call.h"
+#include "engine/local_mutations.h"
 #include "engine/topics/topic_state.h"
 #include "fmt/format.h"
 #include "format/indexed_headers.h"
 #include "format/record_views.h"
+#include "partition/external_writes.h"
 #include "partition/selector_search.h"
 
 namespace eventlog::inline v1 {
@@ -119,7 +121,7 @@ absl::Status ReadSelected(const TopicState& topic, ManagedRead* read, ConsumerRe
   }
   EVENTLOG_RETURN_IF_ERROR(CheckSelectors(read->any));
   Partition* const partition = topic.partition(0).get();
-  EVENTLOG_RETURN_IF_ERROR(partition->CheckReadable());
+  EVENTLOG_RETURN_IF_ERROR(partition->external().CheckReadable());
   read->end = std::min(read->end, partition->high_watermark());
   if (read->begin >= read->end) return absl::OkStatus();
   if (std::any_of(read->any.begin(), read->any.end(), [](const auto& s) { return s.empty(); })) {

@@ -6,13 +6,15 @@
 #include "base/error.h"
 #include "client/offset_spec.h"
 #include "engine/engine.h"
+#include "engine/storage/log_storage.h"
 #include "fmt/format.h"
 #include "format/leader_epoch.h"
+#include "partition/external_writes.h"
 
 namespace eventlog::inline v1::internal {
 
 absl::StatusOr<int64_t> PartitionOffsets::Resolve(const OffsetSpec& spec, int64_t latest) const {
-  EVENTLOG_RETURN_IF_ERROR(partition()->CheckReadable());
+  EVENTLOG_RETURN_IF_ERROR(partition()->external().CheckReadable());
   const int64_t start = partition()->log_start_offset();
   const int64_t end = partition()->high_watermark();
   const int64_t value = OffsetSpecAccess::value(spec);

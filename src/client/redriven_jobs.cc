@@ -9,6 +9,7 @@
 #include "eventlog/dead_letter.h"
 #include "eventlog/status_macros.h"
 #include "format/addressed_key.h"
+#include "group/share_groups.h"
 
 namespace eventlog::inline v1::internal {
 

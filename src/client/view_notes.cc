@@ -5,6 +5,7 @@
 
 #include "client/handle_access.h"
 #include "engine/call.h"
+#include "engine/local_mutations.h"
 #include "eventlog/status_macros.h"
 #include "group/holds.h"
 

@@ -51,7 +51,7 @@ class ReadingCall {
       : call_(engine),
         status_(call_.status().ok() && engine->is_guest() ? refresh(engine->role().tailer())
                                                           : call_.status()) {
-    if (status_.ok() && engine->role().sharing() != nullptr) engine->journal()->AwaitPublished();
+    if (status_.ok() && engine->role().sharing() != nullptr) engine->AwaitPublished();
   }
   const absl::Status& status() const { return status_; }
 

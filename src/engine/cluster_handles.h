@@ -1,6 +1,7 @@
 // Interfaces that let the public handles (Log, Topic, Producer and Consumer) use a Kafka cluster
 // instead of a directory. A handle has either an Engine or one of these objects. They are
-// implemented in src/components, so the core library does not depend on a network client.
+// implemented in src/services/kafka_client, so the core library does not depend on a network
+// client.
 //
 // Methods fail like the public methods of the same names. A feature that a cluster lacks fails with
 // Unimplemented, and the message names the feature.

@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "engine/engine.h"
+#include "engine/engine_parts.h"
 #include "engine/tailing/log_tailer.h"
 #include "io/posix_file_system.h"
 #include "io/read_only_files.h"
@@ -39,9 +40,9 @@ TailerEnvironment Engine::MakeTailerEnvironment() {
           .gate = &gate_,
           .scheduler = &scheduler_,
           .notifier = &notifier_,
-          .storage = &storage_,
+          .storage = storage_.get(),
           .topics = &topics_,
-          .checkpointed = checkpointed_,
+          .checkpointed = parts_->checkpointed,
           .checkpointer = &checkpointer_,
           .topic_manager = &topic_manager_};
 }

@@ -6,10 +6,12 @@
 
 #include "base/error.h"
 #include "engine/engine.h"
+#include "engine/engine_parts.h"
 #include "engine/maintenance/seal_partitions.h"
 #include "engine/tailing/log_tailer.h"
 #include "eventlog/status_macros.h"
 #include "io/switched_files.h"
+#include "partition/external_writes.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -34,9 +36,9 @@ absl::Status Engine::Share(std::unique_ptr<Sharing> sharing, int64_t last_id) {
 
 absl::Status Engine::OpenAsOwner(LockedDirectory locked, const Announcements& announcements) {
   MutexLock lifecycle(&lifecycle_mutex_);
-  storage_.SetLock(std::move(locked.lock));
+  storage_->SetLock(std::move(locked.lock));
   shared_files_->SwitchTo(std::move(locked.files));
-  storage_.AnnounceIn(announcements);
+  storage_->AnnounceIn(announcements);
   EVENTLOG_RETURN_IF_ERROR(loader_.OpenOrCreate());
   open_ = true;
   ScheduleFirstTasks();
@@ -76,7 +78,7 @@ absl::Status Engine::FailOver(LockedDirectory* locked, const Announcements& anno
                                   "cannot become the owner of the shared log: an API call in this "
                                   "process has not returned");
   if (status.ok()) {
-    storage_.SetLock(std::move(locked->lock));
+    storage_->SetLock(std::move(locked->lock));
     claim();
     role_.Set(Role::kWriter);
     scheduler_.ResumeWriterTasks();
@@ -94,7 +96,7 @@ absl::Status Engine::RecoverAsOwner(LockedDirectory* locked, const Announcements
   const TopicManager::Guard no_topic_change(&topic_manager_);
   role_.tailer()->SetPaused(true);
   shared_files_->SwitchTo(std::move(locked->files));
-  storage_.AnnounceIn(announcements);
+  storage_->AnnounceIn(announcements);
   // Open the checkpoint file anew, because another process may have replaced it since this process
   // last tried to become the owner.
   checkpointer_.OpenFile();
@@ -107,11 +109,11 @@ absl::Status Engine::RecoverAsOwner(LockedDirectory* locked, const Announcements
 }
 
 void Engine::CloseWritableFiles() {
-  storage_.CloseFiles();
-  storage_.AnnounceIn();
+  storage_->CloseFiles();
+  storage_->AnnounceIn();
   shared_files_->SwitchTo(nullptr);
-  storage_.files()->ForgetAll();  // a file may have been opened before the switch
-  checkpointer_.OpenFile();       // closes the previous one
+  storage_->files()->ForgetAll();  // a file may have been opened before the switch
+  checkpointer_.OpenFile();        // closes the previous one
 }
 
 absl::StatusOr<std::unique_ptr<LogTailer>> Engine::PrepareStepDown(Gate* requests,
@@ -140,7 +142,7 @@ absl::Status Engine::Quiesce(Gate* requests) {
   sender_.RunToEnd();
   compactor_.Stop();
   // Without a checkpoint, the next owner recovers as after a crash, which works on a full disk.
-  absl::Status stored = SealPartitions(topics_.Partitions(), storage_, role_);
+  absl::Status stored = SealPartitions(topics_.Partitions(), *storage_, role_);
   if (stored.ok() || IsDiskFull(stored)) stored = checkpointer_.Make();
   return stored.ok() || IsDiskFull(stored) ? health_.Check() : stored;
 }
@@ -151,13 +153,13 @@ void Engine::StepDown(std::unique_ptr<LogTailer> tailer, absl::FunctionRef<void(
     memberships()->Hold();
     shares()->Hold();
     queues_.own_process()->CancelDrain();
-    for (const auto& partition : topics_.Partitions()) partition->StopWriting();
+    for (const auto& partition : topics_.Partitions()) partition->external().StopWriting();
     CloseWritableFiles();
     role_.Set(Role::kGuest);
     UseTailer(std::move(tailer));
     role_.tailer()->Refresh().IgnoreError();  // the next read reports the error
     leave();
-    storage_.SetLock(nullptr);
+    storage_->SetLock(nullptr);
   }
   gate_.Resume();
   notifier_.sleepers()->Notify();

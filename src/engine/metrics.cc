@@ -14,9 +14,11 @@
 #include "base/utf8.h"
 #include "engine/call.h"
 #include "engine/engine.h"
+#include "engine/local_mutations.h"
 #include "engine/offsets/runner_health.h"
 #include "engine/topics/topic_state.h"
 #include "fmt/ranges.h"
+#include "journal/journal.h"
 
 namespace eventlog::inline v1::internal {
 namespace {

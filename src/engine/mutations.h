@@ -18,12 +18,16 @@
 #include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "base/log_time.h"
-#include "engine/queues/acknowledgements.h"
-#include "engine/queues/job_outcomes.h"
 #include "eventlog/log.h"
 
 namespace eventlog::inline v1::internal {
 
+struct HeldRecord;
+struct JobQuery;
+struct JobRange;
+struct NamedJob;
+struct Rejection;
+struct ShareRetries;
 class TopicState;
 class WriteBatchState;
 

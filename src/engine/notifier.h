@@ -9,7 +9,7 @@
 #include "base/health.h"
 #include "base/mutex.h"
 #include "engine/maintenance/scheduler.h"
-#include "partition/partition.h"
+#include "partition/partition_events.h"
 #include "partition/wait_set.h"
 
 namespace eventlog::inline v1::internal {

@@ -18,6 +18,7 @@
 #include "engine/mutations.h"
 #include "eventlog/log.h"
 #include "group/memberships.h"
+#include "group/share_partition.h"
 #include "partition/wait_set.h"
 
 namespace eventlog::inline v1::internal {

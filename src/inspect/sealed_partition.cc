@@ -10,6 +10,8 @@
 #include "inspect/stored_file.h"
 #include "io/directory_lock.h"
 #include "io/durable_file.h"
+#include "segment/list_segments.h"
+#include "segment/segment_index.h"
 #include "segment/segment_scan.h"
 
 namespace eventlog::inline v1::inspect {
@@ -110,7 +112,8 @@ absl::Status SealedPartition::ListFiles(bool is_open) {
   segments_.clear();
   log_start_offset_ = proven_.log_start_offset;
   end_offset_ = proven_end_offset();
-  EVENTLOG_ASSIGN_OR_RETURN(const auto found, ListSegments(metadata_->file_system(), directory_));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto found,
+                            internal::ListSegments(metadata_->file_system(), directory_));
   for (std::size_t i = internal::CountBelowLogStart(proven_, found); i < found.size(); ++i) {
     const std::size_t next = std::min(i + 1, found.size() - 1);
     segments_.push_back({found[i], found[next].base_offset});
@@ -343,13 +346,14 @@ void SealedPartition::LoadIndex() {
                                              identity_.Seed());
   indexed_segment_ = segment;
   indexed_upto_ = loaded.ok() ? limit_ : 0;
-  index_ = loaded.ok() ? *std::move(loaded) : internal::SegmentIndex(segment);
+  index_ = std::make_shared<internal::SegmentIndex>(loaded.ok() ? *std::move(loaded)
+                                                                : internal::SegmentIndex(segment));
 }
 
 // Returns a cursor before the batch that contains the offset, or before a slightly earlier batch.
 SealedPartition::BatchStep SealedPartition::StepNear(int64_t offset) const {
-  const int64_t position = index_.FindOffset(offset, internal::kSegmentHeaderBytes);
-  return {.next_position = position, .next_offset = index_.OffsetAt(position)};
+  const int64_t position = index_->FindOffset(offset, internal::kSegmentHeaderBytes);
+  return {.next_position = position, .next_offset = index_->OffsetAt(position)};
 }
 
 // Like NextBatch, but also adds the batch to the index, so that a later StepNear can start from it.
@@ -357,7 +361,7 @@ SealedPartition::BatchStep SealedPartition::StepNear(int64_t offset) const {
 absl::StatusOr<bool> SealedPartition::NextIndexed(BatchStep* step) {
   EVENTLOG_ASSIGN_OR_RETURN(const bool more, NextBatch(step));
   if (more && step->position > indexed_upto_) {
-    index_.Add(step->header, step->position);
+    index_->Add(step->header, step->position);
     indexed_upto_ = step->position;
   }
   return more;

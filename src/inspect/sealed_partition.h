@@ -28,10 +28,13 @@
 #include "format/checkpoint.h"
 #include "format/file_names.h"
 #include "format/identity.h"
+#include "format/stored_batch.h"
 #include "inspect/log_metadata.h"
 #include "inspect/stored_record.h"
-#include "segment/batch_reader.h"
-#include "segment/segment_index.h"
+
+namespace eventlog::inline v1::internal {
+class SegmentIndex;
+}  // namespace eventlog::inline v1::internal
 
 namespace eventlog::inline v1::inspect {
 
@@ -155,7 +158,7 @@ class SealedPartition {
   // Sparse index of the batches in indexed_segment_. It is loaded from the index file if there is
   // one. Otherwise it covers only the batches scanned so far.
   internal::SegmentName indexed_segment_ = -1;
-  internal::SegmentIndex index_{-1};
+  std::shared_ptr<internal::SegmentIndex> index_;  // of indexed_segment_
   int64_t indexed_upto_ = 0;  // file position up to which index_ covers the segment
   // The batches that Read has buffered, and the index of the next one to return.
   std::vector<internal::StoredBatch> batches_;

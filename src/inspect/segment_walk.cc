@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/types/span.h"
+#include "base/error.h"
 #include "eventlog/status_macros.h"
 #include "segment/segment_scan.h"
 

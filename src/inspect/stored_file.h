@@ -13,13 +13,11 @@
 #include "format/checkpoint.h"
 #include "format/file_names.h"
 #include "io/durable_file.h"
-#include "segment/list_segments.h"
 
 namespace eventlog::inline v1::inspect {
 
 using internal::kMaxListBytes;
 using internal::kMaxReadAttempts;
-using internal::ListSegments;
 using internal::PartitionKey;
 
 // Number of attempts before a reader reports data loss. Data can appear to be missing for a moment

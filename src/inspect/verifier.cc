@@ -22,6 +22,7 @@
 #include "inspect/journal_verifier.h"
 #include "inspect/segment_verifier.h"
 #include "inspect/stored_file.h"
+#include "segment/list_segments.h"
 #include "segment/segment_scan.h"
 
 namespace eventlog::inline v1::inspect {
@@ -180,7 +181,7 @@ absl::StatusOr<bool> Verifier::WasReplaced(const std::string& directory, Segment
                                            std::size_t* i) const {
   if (!in_use_) return false;
   const internal::SegmentName gone = (*segments)[*i];
-  EVENTLOG_ASSIGN_OR_RETURN(Segments now, ListSegments(file_system_, directory));
+  EVENTLOG_ASSIGN_OR_RETURN(Segments now, internal::ListSegments(file_system_, directory));
   const auto replacement = std::find_if(
       now.begin(), now.end(), [&](const auto& segment) { return segment.Replaces(gone); });
   if (replacement == now.end()) return false;
@@ -261,7 +262,7 @@ absl::Status Verifier::CheckPartition(const std::string& name,
                                       internal::PartitionDirectoryName parsed) {
   const PartitionKey key{parsed.topic_id, parsed.partition};
   const std::string directory = internal::SegmentsDirectory(directory_) + "/" + name;
-  EVENTLOG_ASSIGN_OR_RETURN(Segments segments, ListSegments(file_system_, directory));
+  EVENTLOG_ASSIGN_OR_RETURN(Segments segments, internal::ListSegments(file_system_, directory));
   if (in_use_) EVENTLOG_RETURN_IF_ERROR(ReadBothAgain());
   if (catalog_.has_value() && !IdentityOf(key).has_value()) {
     const bool has_topic = IdentityOf({parsed.topic_id, 0}).has_value();

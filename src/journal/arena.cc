@@ -65,21 +65,25 @@ bool ZeroBytes(absl::Span<char> bytes) {
 
 }  // namespace
 
-ArenaChunk::ArenaChunk(Arena* arena, std::size_t file, std::size_t slot, std::size_t units)
-    : arena_(arena), file_(file), slot_(slot), capacity_(units * kArenaUnitBytes) {}
+class Arena::Chunk final : public ArenaChunk {
+ public:
+  Chunk(Arena* arena, char* mapping, std::size_t its_file, std::size_t its_slot, std::size_t units)
+      : ArenaChunk(mapping, its_slot, units), file(its_file), slot(its_slot), arena_(arena) {}
+  ~Chunk() override { arena_->ReleaseChunk(*this); }
 
-ArenaChunk::~ArenaChunk() { arena_->ReleaseChunk(this); }
+  void Begin(ArenaChunkHeader header) override {
+    header.generation = arena_->generation_;
+    header.chunk_bytes = static_cast<uint32_t>(capacity());
+    StoreHeader(header, arena_->log_id_);
+  }
 
-void ArenaChunk::Begin(ArenaChunkHeader header) {
-  published_word()->store(0, std::memory_order_relaxed);
-  // The chunk must be unpublished before its header changes, because the process may crash between
-  // any two stores. The file receives stores in program order, so only compiler reordering must be
-  // prevented.
-  std::atomic_signal_fence(std::memory_order_seq_cst);
-  header.generation = arena_->generation_;
-  header.chunk_bytes = static_cast<uint32_t>(capacity_);
-  chain_ = StoreArenaChunkHeader(slot_bytes_, header, arena_->log_id_);
-}
+  const std::size_t file;
+  const std::size_t slot;
+  Users::iterator user;
+
+ private:
+  Arena* const arena_;
+};
 
 void Arena::Start(const Uuid& log_id, uint64_t generation) {
   MutexLock lock(&mutex_);
@@ -97,7 +101,7 @@ void Arena::Close() {
 
 std::unique_ptr<ArenaChunk> Arena::Take(std::weak_ptr<ArenaUser> user) {
   MutexLock lock(&mutex_);
-  std::unique_ptr<ArenaChunk> chunk;
+  std::unique_ptr<Chunk> chunk;
   const bool scarce = is_scarce();
   while (chunk == nullptr) {
     chunk = TakeUnits(scarce ? 1 : kLargeUnits);
@@ -105,20 +109,18 @@ std::unique_ptr<ArenaChunk> Arena::Take(std::weak_ptr<ArenaUser> user) {
   }
   if (chunk == nullptr && !scarce) chunk = TakeUnits(1);
   if (chunk == nullptr) return nullptr;
-  chunk->user_ = users_.insert(users_.end(), std::move(user));
+  chunk->user = users_.insert(users_.end(), std::move(user));
   return chunk;
 }
 
-std::unique_ptr<ArenaChunk> Arena::TakeUnits(std::size_t units) {
+std::unique_ptr<Arena::Chunk> Arena::TakeUnits(std::size_t units) {
   for (const bool remainder : {true, false}) {
     if (remainder && units != 1) continue;
     for (std::size_t number = 0; number < files_.size(); ++number) {
       MappedFile& file = files_[number];
       const std::size_t slot = remainder ? FindRemainder(file.free) : FindFree(file.free, units);
       if (slot == kArenaSlots) continue;
-      std::unique_ptr<ArenaChunk> chunk(new ArenaChunk(this, number, slot, units));
-      chunk->slot_bytes_ = file.bytes.data() + slot * kArenaSlotBytes;
-      chunk->bytes_ = file.bytes.data() + kArenaTableBytes + slot * kArenaUnitBytes;
+      auto chunk = std::make_unique<Chunk>(this, file.bytes.data(), number, slot, units);
       const uint64_t taken = ((uint64_t{1} << units) - 1) << slot;
       EraseUnits(&file, taken);
       file.free &= ~taken;
@@ -134,11 +136,11 @@ void Arena::CountTaken(std::ptrdiff_t units) {
   scarce_.store(taken_units_ * 2 > kMaxFiles * kArenaSlots, std::memory_order_relaxed);
 }
 
-void Arena::ReleaseChunk(ArenaChunk* chunk) {
+void Arena::ReleaseChunk(const Chunk& chunk) {
   MutexLock lock(&mutex_);
-  const std::size_t units = chunk->capacity_ / kArenaUnitBytes;
-  files_[chunk->file_].free |= ((uint64_t{1} << units) - 1) << chunk->slot_;
-  users_.erase(chunk->user_);
+  const std::size_t units = chunk.capacity() / kArenaUnitBytes;
+  files_[chunk.file].free |= ((uint64_t{1} << units) - 1) << chunk.slot;
+  users_.erase(chunk.user);
   CountTaken(-static_cast<std::ptrdiff_t>(units));
 }
 

@@ -297,7 +297,7 @@ class Journal::NoteRequest final : public JournalClient {
   std::atomic<bool> is_done{false};
 };
 
-absl::Status Journal::NoteWatermarks(const WatermarkTracker::Source* except) {
+absl::Status Journal::NoteWatermarks(const WatermarkSource* except) {
   if (!watermarks_->HasUnnoted(except)) return absl::OkStatus();
   const auto request = std::make_shared<NoteRequest>();
   return Commit({request}, /*sync=*/false, [&] { return request->is_done.load(); });

@@ -32,29 +32,13 @@
 #include "base/wake_word.h"
 #include "eventlog/file_system.h"
 #include "format/journal_group.h"
+#include "format/sync_proof.h"
+#include "io/write_clients.h"
 #include "journal/journal_files.h"
 #include "journal/publication.h"
-#include "journal/sync_proof.h"
 #include "journal/watermark_tracker.h"
 
 namespace eventlog::inline v1::internal {
-
-// A source of records for the journal, such as a partition. Its methods are called only by the
-// group commit leader, with no journal lock held. They may be called even after the Commit call
-// that registered the client has returned, so clients are held by shared_ptr.
-class JournalClient {
- public:
-  virtual ~JournalClient() = default;
-  // Adds the client's unjournaled records to `group`. This call is skipped if the group is already
-  // full, but the client still receives the notifications below.
-  virtual void Collect(GroupBuilder* group) = 0;
-  // Called when the group is in the page cache, so that its records survive a process crash.
-  virtual void OnWritten(uint64_t sequence) = 0;
-  // Called when the group is durable.
-  virtual void OnSynced() = 0;
-  // Called when the group was rejected, for example for lack of space. It is not in the journal.
-  virtual void OnRefused(const absl::Status& why) = 0;
-};
 
 using JournalClients = std::vector<std::shared_ptr<JournalClient>>;
 
@@ -115,7 +99,7 @@ class Journal {
   // Writes a watermark note to the journal, without an fsync, if any partition other than `except`
   // has new records that bypassed the journal (R22). A full disk is not an error: the next group
   // that is written includes the note. Blocks like Commit. FailedPrecondition (kPoisoned).
-  absl::Status NoteWatermarks(const WatermarkTracker::Source* except = nullptr);
+  absl::Status NoteWatermarks(const WatermarkSource* except = nullptr);
   const std::shared_ptr<WatermarkTracker>& watermarks() const { return watermarks_; }
 
   // Fsyncs all written groups when the log is closed. Fsyncs even if nothing new was written, so

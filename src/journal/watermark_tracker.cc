@@ -7,7 +7,7 @@
 
 namespace eventlog::inline v1::internal {
 
-void WatermarkTracker::Source::TrackUntil(int64_t end_offset) {
+void WatermarkSource::TrackUntil(int64_t end_offset) {
   if (tracker_ == nullptr) return;
   MutexLock lock(&tracker_->mutex_);
   until_ = end_offset;
@@ -20,22 +20,22 @@ void WatermarkTracker::Source::TrackUntil(int64_t end_offset) {
   if (noted_ >= until_) tracker_->Remove(this);
 }
 
-void WatermarkTracker::Source::StopTracking() {
+void WatermarkSource::StopTracking() {
   if (tracker_ == nullptr) return;
   MutexLock lock(&tracker_->mutex_);
   if (is_tracked_) tracker_->Remove(this);
 }
 
-void WatermarkTracker::Remove(Source* source) {
+void WatermarkTracker::Remove(WatermarkSource* source) {
   tracked_.erase(source->place_);
   source->is_tracked_ = false;
   is_empty_.store(tracked_.empty(), std::memory_order_release);
 }
 
-bool WatermarkTracker::HasUnnoted(const Source* except) const {
+bool WatermarkTracker::HasUnnoted(const WatermarkSource* except) const {
   if (is_empty_.load(std::memory_order_acquire)) return false;
   MutexLock lock(&mutex_);
-  return std::any_of(tracked_.begin(), tracked_.end(), [except](const Source* source) {
+  return std::any_of(tracked_.begin(), tracked_.end(), [except](const WatermarkSource* source) {
     return source != except &&
            source->high_watermark_->load(std::memory_order_acquire) > source->noted_;
   });
@@ -45,7 +45,7 @@ bool WatermarkTracker::CollectTracked(GroupBuilder* group) {
   std::vector<NotedWatermark> watermarks;
   {
     MutexLock lock(&mutex_);
-    for (Source* source : tracked_) {
+    for (WatermarkSource* source : tracked_) {
       source->collected_ = source->high_watermark_->load(std::memory_order_acquire);
       if (source->collected_ <= source->noted_) continue;
       watermarks.push_back({source->topic_id_, source->partition_, source->collected_});
@@ -58,7 +58,7 @@ bool WatermarkTracker::CollectTracked(GroupBuilder* group) {
 void WatermarkTracker::OnWritten() {
   MutexLock lock(&mutex_);
   for (auto next = tracked_.begin(); next != tracked_.end();) {
-    Source* const source = *next++;
+    WatermarkSource* const source = *next++;
     source->noted_ = source->collected_;
     if (source->noted_ >= source->until_) Remove(source);
   }

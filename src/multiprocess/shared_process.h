@@ -19,6 +19,7 @@
 #include "base/mutex.h"
 #include "base/thread.h"
 #include "engine/engine.h"
+#include "engine/storage/locked_directory.h"
 #include "io/presence.h"
 #include "multiprocess/guest/consumer_registry.h"
 #include "multiprocess/guest/liveness_probe.h"

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "journal/watermark_tracker.h"
 #include "partition/append_wait.h"
 
 namespace eventlog::inline v1::internal {
@@ -30,7 +31,7 @@ void AppendPause::DropDeletedBatches() const {
   MutexLock segment_lock(&paused.segment_mutex_);
   MutexLock lock(&paused.mutex_);
   paused.tail_.PopOldest(paused.tail_.ClosedBelow(paused.log_start_offset()).size());
-  paused.bypass_.TrackUntil(paused.high_watermark());  // no arena batch is open (R22)
+  paused.bypass_->TrackUntil(paused.high_watermark());  // no arena batch is open (R22)
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -8,6 +8,8 @@
 #include "base/error.h"
 #include "fmt/format.h"
 #include "format/segment_header.h"
+#include "partition/segment_maintenance.h"
+#include "partition/segment_rewriter.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -30,10 +32,10 @@ absl::StatusOr<int64_t> CreatedMsOf(Segment* segment) {
 // older ones. It also excludes segments that extend past `end`, or past the last stable offset,
 // because their transactions may still be aborted.
 Segments ReadableSegments(const Partition& partition, int64_t end) {
-  Segments segments = partition.ReplaceableSegments();
+  Segments segments = partition.maintenance().ReplaceableSegments();
   const int64_t stable_end = std::min(partition.last_stable_offset(), end);
   while (!segments.empty() && segments.back()->next_offset() > stable_end) segments.pop_back();
-  const int64_t damaged_end = partition.compaction_report().damaged_end;
+  const int64_t damaged_end = partition.maintenance().compaction_report().damaged_end;
   std::erase_if(segments, [damaged_end](const auto& segment) {
     return segment->next_offset() <= damaged_end;
   });
@@ -43,8 +45,9 @@ Segments ReadableSegments(const Partition& partition, int64_t end) {
 // Whether compaction skips any segments because of corruption. Tombstones must then be kept,
 // because the skipped segments may contain values for their keys.
 bool HasUnreadable(const Partition& partition) {
-  const Segments all = partition.ReplaceableSegments();
-  return !all.empty() && all.front()->next_offset() <= partition.compaction_report().damaged_end;
+  const Segments all = partition.maintenance().ReplaceableSegments();
+  return !all.empty() &&
+         all.front()->next_offset() <= partition.maintenance().compaction_report().damaged_end;
 }
 
 // Returns the segments whose records are all at least `age_ms` old, judged by the creation time of
@@ -70,7 +73,7 @@ absl::StatusOr<Segments> SegmentsOlderThan(const Partition& partition, int64_t e
 // Returns the offset below which the partition is already compacted. It is also derived from the
 // names of the compacted segments, so it survives a restart.
 int64_t CleanEnd(const Partition& partition, const Segments& segments) {
-  int64_t clean_end = partition.compaction_report().clean_end;
+  int64_t clean_end = partition.maintenance().compaction_report().clean_end;
   for (const auto& segment : segments) {
     if (segment->name().is_replacement()) clean_end = std::max(clean_end, segment->next_offset());
   }
@@ -133,7 +136,7 @@ Compaction::Compaction(std::shared_ptr<Partition> partition, FileCache* files, c
       segments_(SegmentsFor(*partition_, end, time->NowMs())),
       has_unreadable_(HasUnreadable(*partition_)),
       superseded_(segments_, &partition_->transactions()) {
-  const CompactionReport last = partition_->compaction_report();
+  const CompactionReport last = partition_->maintenance().compaction_report();
   report_.clean_end = last.clean_end;
   report_.damaged_end = last.damaged_end;
 }
@@ -154,7 +157,7 @@ absl::StatusOr<bool> Compaction::Step(int64_t max_bytes) {
   }
   report_.error = done.status();
   report_.ended_ms = time_->NowMs();
-  partition_->NoteCompaction(report_);
+  partition_->maintenance().NoteCompaction(report_);
   return done;
 }
 
@@ -276,7 +279,7 @@ absl::Status Compaction::BeginRewrite() {
 absl::Status Compaction::EndRewrite() {
   EVENTLOG_ASSIGN_OR_RETURN(const std::shared_ptr<Segment> rewritten, rewriter_->Finish());
   const auto old = absl::MakeConstSpan(segments_).subspan(run_.begin, run_.end - run_.begin);
-  EVENTLOG_RETURN_IF_ERROR(partition_->ReplaceSegments(old, rewritten));
+  EVENTLOG_RETURN_IF_ERROR(partition_->maintenance().ReplaceSegments(old, rewritten));
   for (const auto& segment : old) report_.bytes_before += segment->end_position();
   report_.bytes_after += rewritten->end_position();
   report_.records_removed += rewriter_->stats().dropped;

@@ -21,6 +21,7 @@
 #include "absl/status/statusor.h"
 #include "base/log_time.h"
 #include "io/file_cache.h"
+#include "partition/compaction_report.h"
 #include "partition/partition.h"
 #include "partition/segment_rewriter.h"
 #include "partition/superseded.h"

@@ -5,6 +5,8 @@
 
 #include "base/error.h"
 #include "partition/key_lookup.h"
+#include "partition/key_summaries.h"
+#include "segment/segment.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -82,7 +84,7 @@ absl::StatusOr<bool> KeyLookup::AddIndexed(const KeyWindow& window,
 absl::Status KeyLookup::VisitAt(absl::Span<const KeyCandidate> candidates, Visit visit) {
   Candidates held;
   for (; !candidates.empty(); candidates.remove_prefix(held.offsets.size())) {
-    const SegmentSet::Holder holder = partition_->HolderOf(candidates.front().offset);
+    const SegmentSet::Holder holder = partition_->segment_set().HolderOf(candidates.front().offset);
     held.offsets.clear();
     held.places.clear();
     for (const KeyCandidate& candidate : candidates) {

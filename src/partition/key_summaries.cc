@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "base/error.h"
 #include "format/file_names.h"
 #include "io/durable_file.h"
 
@@ -118,7 +119,7 @@ void KeySummaries::DropFilters(const KeyCoverage& next) {
 // which it is valid. If there is no valid summary, the range contains only that segment.
 SegmentRange KeySummaries::LoadRange(const std::vector<std::shared_ptr<Segment>>& segments,
                                      std::size_t end) {
-  const Segment::Place& newest = segments[end - 1]->place();
+  const SegmentPlace& newest = segments[end - 1]->place();
   const auto summary = KeySummary::Open(
       files_, KeySummaryPath(newest.partition_directory, newest.name), newest.identity.Seed());
   if (!summary.ok() ||

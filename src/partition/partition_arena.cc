@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "base/error.h"
+#include "journal/arena.h"
+#include "journal/watermark_tracker.h"
 #include "partition/partition.h"
 
 namespace eventlog::inline v1::internal {
@@ -17,6 +19,13 @@ std::size_t ChunkCapacity(const PartitionConfig& config) {
   return std::min(static_cast<std::size_t>(config.batch_bytes), most);
 }
 
+bool Partition::MayAppendVisible(std::size_t bytes) const {
+  return config_.acknowledgement == Acknowledgement::kProcess && !environment_.arena->is_off() &&
+         bytes <= Arena::kSmallChunkBytes && static_cast<int64_t>(bytes) <= config_.batch_bytes &&
+         atomic_.hold == Hold::kNone && ends_.high_watermark() == ends_.log_end() &&
+         !bulk_.in_flight.load(std::memory_order_relaxed);
+}
+
 std::unique_ptr<ArenaChunk> Partition::BeginChunk(int64_t base_timestamp_ms) {
   ArenaChunkHeader header;
   header.topic_id = name_.topic_id;
@@ -25,7 +34,7 @@ std::unique_ptr<ArenaChunk> Partition::BeginChunk(int64_t base_timestamp_ms) {
   header.base_timestamp_ms = base_timestamp_ms;
   header.leader_epoch = leader_epoch_.load(std::memory_order_relaxed);
   spare_chunk_->Begin(header);
-  bypass_.TrackUntil(WatermarkTracker::Source::kOpenEnded);
+  bypass_->TrackUntil(WatermarkSource::kOpenEnded);
   return std::move(spare_chunk_);
 }
 

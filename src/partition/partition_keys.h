@@ -13,14 +13,16 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "eventlog/record.h"
+#include "format/stored_batch.h"
 #include "partition/append_condition.h"
 #include "partition/encoded_batch.h"
 #include "partition/key_record_cache.h"
-#include "partition/key_summaries.h"
 #include "partition/key_table.h"
 
 namespace eventlog::inline v1::internal {
 
+class KeyIndexCache;
+class KeySummaries;
 class Partition;
 
 // A result of PartitionKeys::FindInMemory.
@@ -33,10 +35,11 @@ class PartitionKeys {
  public:
   // `partition` owns this object.
   explicit PartitionKeys(Partition* partition);
+  ~PartitionKeys();
 
   // --- methods that acquire the partition's lock if they need it. Call them through
   // Partition::keys().
-  KeySummaries* summaries() { return &summaries_; }
+  KeySummaries* summaries() { return summaries_.get(); }
   KeyIndexCache* index_cache() const { return index_cache_; }     // may be null
   KeyRecordCache* record_cache() const { return record_cache_; }  // may be null
   // Returns the newest record below the offset `before` whose key has this hash. Searches only the
@@ -50,7 +53,7 @@ class PartitionKeys {
                                           std::vector<int64_t>* offsets,
                                           std::size_t max_records = SIZE_MAX);
   // Adds a batch returned by Partition::Read to the RecordLocator of its segment. `version` is the
-  // value of Partition::rewrite_version() before that read.
+  // value of SegmentSet::rewrite_version() before that read.
   void LocateRecords(const StoredBatch& batch, uint64_t version);
   // If the topic indexes its keys, builds the oldest missing key index and performs one step of
   // merging key summaries. Returns whether more work may remain. An index that cannot be built now
@@ -97,7 +100,7 @@ class PartitionKeys {
   Partition* const partition_;
   KeyIndexCache* const index_cache_;
   KeyRecordCache* const record_cache_;
-  KeySummaries summaries_;
+  const std::unique_ptr<KeySummaries> summaries_;
   std::shared_ptr<Table> table_;
 };
 

@@ -13,6 +13,7 @@
 #include "partition/segment_repair.h"
 #include "partition/segment_set.h"
 #include "partition/tail.h"
+#include "segment/segment.h"
 #include "segment/segment_end.h"
 #include "segment/segment_scan.h"
 
@@ -140,7 +141,7 @@ absl::Status Recovery::ListSegments() {
 
 absl::Status Recovery::RemoveSegment(const SegmentName& segment) {
   changed_ = true;
-  const Segment::Place place = {input_.name.directory, input_.name.identity, segment};
+  const SegmentPlace place = {input_.name.directory, input_.name.identity, segment};
   return Segment::Adopt(input_.files, place, kSegmentHeaderBytes, segment.base_offset, false)
       ->Remove();
 }

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "format/indexed_headers.h"
+#include "segment/segment.h"
 
 namespace eventlog::inline v1::internal {
 

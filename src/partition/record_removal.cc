@@ -6,12 +6,13 @@
 
 #include "base/error.h"
 #include "fmt/format.h"
+#include "partition/segment_maintenance.h"
 
 namespace eventlog::inline v1::internal {
 
 absl::Status RecordRemoval::BeginRewrite() {
   const PartitionConfig config = partition_->config();
-  const std::vector<std::shared_ptr<Segment>> all = partition_->ReplaceableSegments();
+  const std::vector<std::shared_ptr<Segment>> all = partition_->maintenance().ReplaceableSegments();
   const auto holder = std::find_if(all.begin(), all.end(), [this](const auto& segment) {
     return segment->next_offset() > offsets_.front();
   });
@@ -53,7 +54,7 @@ absl::Status RecordRemoval::Step(int64_t max_bytes) {
   // Build the key index first. Otherwise every lookup would wait for it, and other processes would
   // build their own. If that fails, it is built on demand.
   rewritten->Keys()->BuildFromDraft().IgnoreError();
-  return partition_->ReplaceSegments(old_, rewritten);
+  return partition_->maintenance().ReplaceSegments(old_, rewritten);
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -15,8 +15,8 @@ namespace eventlog::inline v1::internal {
 // Not thread-safe. At most one may exist per partition.
 class RecordRemoval {
  public:
-  // `offsets` must be ascending and lie in Partition::ReplaceableSegments. The arguments must
-  // outlive this object.
+  // `offsets` must be ascending and lie in SegmentMaintenance::ReplaceableSegments. The arguments
+  // must outlive this object.
   RecordRemoval(Partition* partition, FileCache* files, absl::Span<const int64_t> offsets)
       : partition_(partition), files_(files), offsets_(offsets) {}
 

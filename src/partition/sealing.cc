@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "journal/journal.h"
 
 namespace eventlog::inline v1::internal {
 

@@ -15,9 +15,9 @@ namespace {
 
 constexpr int64_t kReadStepBytes = 1 << 20;
 
-Segment::Place PlaceOfReplacement(const std::vector<RewriteSource>& sources) {
+SegmentPlace PlaceOfReplacement(const std::vector<RewriteSource>& sources) {
   EVENTLOG_ASSERT(!sources.empty());
-  Segment::Place place = sources.front().segment->place();
+  SegmentPlace place = sources.front().segment->place();
   int32_t pass = 0;
   for (const RewriteSource& source : sources) pass = std::max(pass, source.segment->name().pass);
   place.name = {place.name.base_offset, sources.back().segment->next_offset(), pass + 1};

@@ -28,6 +28,7 @@
 #include "format/record_batch.h"
 #include "format/record_views.h"
 #include "io/file_cache.h"
+#include "partition/tombstone_guard.h"
 #include "segment/segment.h"
 #include "segment/segment_draft.h"
 #include "segment/segment_index.h"
@@ -38,17 +39,6 @@ namespace eventlog::inline v1::internal {
 struct RewriteSource {
   std::shared_ptr<Segment> segment;
   std::vector<uint32_t> superseded = {};  // ascending deltas from the segment's base offset
-};
-
-// Decides which tombstones must be kept past their delete horizon.
-class TombstoneGuard {
- public:
-  virtual ~TombstoneGuard() = default;
-  // Called in offset order. If it returns false, the tombstone is dropped.
-  virtual bool Keeps(std::string_view key, int64_t offset) = 0;
-  // Whether a segment without the dropped tombstones may be installed now. False: the compaction
-  // asks again in its next step. An error ends the compaction.
-  virtual absl::StatusOr<bool> MayInstall() = 0;
 };
 
 struct RewriteRules {
@@ -85,7 +75,7 @@ class SegmentRewriter {
   // DataLoss (kCorruptData): a source is corrupt; Unimplemented (kNewerFormat).
   absl::StatusOr<bool> Copy(int64_t max_bytes);
   // Syncs the new segment and returns it. Call it after Copy has returned true. The file keeps its
-  // temporary name until Partition::ReplaceSegments. Returns the same errors as Copy.
+  // temporary name until SegmentMaintenance::ReplaceSegments. Returns the same errors as Copy.
   absl::StatusOr<std::shared_ptr<Segment>> Finish();
   const RewriteStats& stats() const { return stats_; }
   // Returns the index of the source segment that Copy is reading, which identifies the segment that
@@ -139,7 +129,7 @@ class SegmentRewriter {
   FileCache* const files_;
   const std::vector<RewriteSource> sources_;
   const RewriteRules rules_;
-  const Segment::Place place_;  // location and name of the new segment
+  const SegmentPlace place_;  // location and name of the new segment
   const uint64_t seed_;
   SegmentDraft draft_;
   SegmentIndex index_;

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "format/segment_header.h"
+#include "segment/segment.h"
 
 namespace eventlog::inline v1::internal {
 namespace {

@@ -16,9 +16,11 @@
 #include "absl/types/span.h"
 #include "format/key_index_file.h"
 #include "partition/transactions.h"
-#include "segment/segment.h"
+#include "segment/key_index.h"
 
 namespace eventlog::inline v1::internal {
+
+class Segment;
 
 // Not thread-safe. Fails with the errors of KeyIndex.
 class SupersededRecords {

@@ -5,8 +5,12 @@
 #include <utility>
 
 #include "base/error.h"
+#include "partition/segment_maintenance.h"
+#include "partition/segment_rewriter.h"
 
 namespace eventlog::inline v1::internal {
+
+Thinning::~Thinning() = default;
 
 Thinning::Thinning(std::shared_ptr<Partition> partition, FileCache* files, int64_t end,
                    std::vector<OffsetRange> needed, RecordCounts* counts)
@@ -14,7 +18,7 @@ Thinning::Thinning(std::shared_ptr<Partition> partition, FileCache* files, int64
       files_(files),
       needed_(std::move(needed)),
       counts_(counts),
-      segments_(partition_->ReplaceableSegments()) {
+      segments_(partition_->maintenance().ReplaceableSegments()) {
   const int64_t first = needed_.empty() ? end : needed_.front().begin;
   std::erase_if(segments_, [=](const auto& segment) {
     return segment->next_offset() <= first || segment->next_offset() > end;
@@ -111,7 +115,7 @@ absl::Status Thinning::Rewrite(int64_t max_bytes) {
   EVENTLOG_ASSIGN_OR_RETURN(const std::shared_ptr<Segment> rewritten, rewriter_->Finish());
   rewriter_.reset();
   const auto old = absl::MakeConstSpan(segments_).first(current_ + 1).subspan(first_merged_);
-  EVENTLOG_RETURN_IF_ERROR(partition_->ReplaceSegments(old, rewritten));
+  EVENTLOG_RETURN_IF_ERROR(partition_->maintenance().ReplaceSegments(old, rewritten));
   const auto first = segments_.begin() + static_cast<std::ptrdiff_t>(first_merged_);
   *segments_.erase(first, first + std::ssize(old) - 1) = rewritten;
   current_ = first_merged_ + 1;

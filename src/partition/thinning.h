@@ -11,9 +11,10 @@
 #include "format/file_names.h"
 #include "format/record_views.h"
 #include "partition/partition.h"
-#include "partition/segment_rewriter.h"
 
 namespace eventlog::inline v1::internal {
+
+class SegmentRewriter;
 
 // The number of records in rewritten segments of one partition.
 using RecordCounts = std::map<SegmentName, int64_t>;
@@ -25,6 +26,7 @@ class Thinning {
   // offsets, which are sorted and disjoint. `counts` saves reading, and must outlive this object.
   Thinning(std::shared_ptr<Partition> partition, FileCache* files, int64_t end,
            std::vector<OffsetRange> needed, RecordCounts* counts);
+  ~Thinning();
 
   // Reads about `max_bytes`, and returns whether the work is complete. Fails like Compaction::Step.
   absl::StatusOr<bool> Step(int64_t max_bytes);

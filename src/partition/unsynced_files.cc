@@ -2,6 +2,7 @@
 
 #include "base/error.h"
 #include "io/durable_file.h"
+#include "segment/segment.h"
 
 namespace eventlog::inline v1::internal {
 

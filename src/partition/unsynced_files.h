@@ -9,9 +9,10 @@
 #include "absl/status/status.h"
 #include "base/mutex.h"
 #include "eventlog/file_system.h"
-#include "segment/segment.h"
 
 namespace eventlog::inline v1::internal {
+
+class Segment;
 
 // Thread-safe. Add and Forget never wait for an fsync. The fsyncs run one at a time, and none is
 // retried after one has failed (R19).

@@ -2,33 +2,15 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/types/span.h"
+#include "absl/status/statusor.h"
 #include "eventlog/file_system.h"
-#include "eventlog/record.h"
-#include "format/record_batch.h"
+#include "format/stored_batch.h"
 
 namespace eventlog::inline v1::internal {
-
-// A verified batch. `pin` keeps its bytes alive.
-struct StoredBatch {
-  BatchHeader header;
-  int64_t position = 0;  // byte position in the segment file
-  // Header and body as they are in the file. Empty for a batch that is still in memory.
-  std::string_view stored;
-  std::string_view records;         // the records section, uncompressed
-  std::shared_ptr<const void> pin;  // owns `stored`, `records` and `views`
-  // Decoded views of all records in the batch, without their topic and partition. Empty unless
-  // BatchCache has already decoded the records.
-  absl::Span<const RecordView> views = {};
-  // The body of a Kafka client's compressed batch that is still in memory.
-  std::string_view compressed = {};
-};
 
 struct BatchRange {
   int64_t position = 0;           // start of the first batch
@@ -38,12 +20,6 @@ struct BatchRange {
   // instead of causing an error.
   bool needs_records = true;
 };
-
-// Whether the error means that the bytes were read but are corrupt or have a newer format, as
-// opposed to an I/O error.
-inline bool IsDamage(const absl::Status& status) {
-  return absl::IsDataLoss(status) || absl::IsUnimplemented(status);
-}
 
 // Reads complete batches from [range.position, range.limit) and appends them to *batches in file
 // order. One read call fetches many batches. Offsets must increase; gaps are allowed (compaction,

@@ -27,7 +27,7 @@ absl::StatusOr<std::unique_ptr<KeySummaryBuilder>> KeySummaryBuilder::Create(
     table.push_back(index.directory_hash);
     max_entries += index.max_distinct_keys();
   }
-  const Segment::Place& newest = segments[end - 1]->place();
+  const SegmentPlace& newest = segments[end - 1]->place();
   std::unique_ptr<KeySummaryBuilder> builder(new KeySummaryBuilder(
       files, KeySummaryPath(newest.partition_directory, newest.name),
       KeySummaryEncoder(std::move(table), max_entries, newest.identity.Seed())));

@@ -22,11 +22,13 @@
 #include "format/watermark_note.h"
 #include "io/durable_file.h"
 #include "io/file_cache.h"
+#include "journal/arena.h"
 #include "journal/journal.h"
 #include "journal/journal_reader.h"
 #include "partition/append_wait.h"
 #include "partition/partition.h"
 #include "partition/partition_recovery.h"
+#include "segment/batch_cache.h"
 #include "support/batch_factory.h"
 
 namespace eventlog::test {

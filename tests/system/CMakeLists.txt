@@ -1,4 +1,4 @@
-# Tests of the whole library and its packages. `./dev systems` runs the scripts in platforms/.
+# Tests of the whole library and its packages. `./dev check` runs the scripts in platforms/.
 foreach(folder language_packages python scenario embedding errors crash fuzz limits modes syscalls
   cli_faults health stress released_data cmake_package platforms/macos)
   add_subdirectory(${folder})

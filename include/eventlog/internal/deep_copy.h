@@ -34,10 +34,10 @@ struct PartsOf<std::pair<A, B>> : std::type_identity<TypeList<std::remove_const_
 template <typename... Ts>
 struct PartsOf<std::variant<Ts...>> : std::type_identity<TypeList<Ts...>> {};
 template <template <typename...> typename C, typename... Arguments>
-requires requires {
-  typename C<Arguments...>::allocator_type;
-  typename C<Arguments...>::value_type;
-}
+  requires requires {
+    typename C<Arguments...>::allocator_type;
+    typename C<Arguments...>::value_type;
+  }
 struct PartsOf<C<Arguments...>>
     : std::type_identity<TypeList<typename C<Arguments...>::value_type>> {};
 

@@ -14,15 +14,13 @@ namespace eventlog::inline v1::serde_internal {
 
 template <typename T>
 concept IsQuantity = std::is_arithmetic_v<T> || std::is_enum_v<T> || std::same_as<T, absl::Time> ||
-    std::same_as<T, absl::Duration> || requires {
-  typename T::period;  // of std::chrono
-};
+                     std::same_as<T, absl::Duration> || requires {
+                       typename T::period;  // of std::chrono
+                     };
 
 // The compiler has checked its list of members.
 template <typename T>
-concept HasMembersSerde = requires {
-  typename SerdeFor<T>::Members;
-};
+concept HasMembersSerde = requires { typename SerdeFor<T>::Members; };
 
 // Whether a part of `written` that differs from `blank` was read as blank. Other differences do not
 // count, because a Serde may round on purpose. It avoids the operator== of containers, which exists

@@ -34,9 +34,7 @@ template <typename T>
 struct Standard {};
 
 template <typename T>
-concept IsDefined = requires {
-  sizeof(Serde<T>);
-};
+concept IsDefined = requires { sizeof(Serde<T>); };
 template <typename T>
 using Chosen = std::conditional_t<IsDefined<T>, Serde<T>, Standard<T>>;
 

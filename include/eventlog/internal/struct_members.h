@@ -24,15 +24,15 @@ concept IsKnownBase = std::is_base_of_v<U, T> && !std::is_same_v<U, T> &&
 template <std::size_t, typename T, typename... Known>
 struct KnownBase {
   template <typename U>
-  requires IsKnownBase<U, T, Known...>
+    requires IsKnownBase<U, T, Known...>
   operator U() const;  // NOLINT(google-explicit-constructor)
 };
 
 template <std::size_t, typename T>
 struct AnyBase {
   template <typename U>
-  requires std::is_base_of_v<U, T> &&(!std::is_same_v<U, T>)operator U()
-      const;  // NOLINT(google-explicit-constructor)
+    requires std::is_base_of_v<U, T> && (!std::is_same_v<U, T>)
+  operator U() const;  // NOLINT(google-explicit-constructor)
 };
 
 template <typename T, std::size_t... kIndex>
@@ -57,7 +57,7 @@ constexpr std::size_t CountKnownBases(std::index_sequence<kIndex...> /*counted*/
 
 template <auto kPointer>
 struct MemberOf;
-template <typename C, typename M, M C::*kPointer>
+template <typename C, typename M, M C::* kPointer>
 struct MemberOf<kPointer> {
   using Class = C;
   // NOLINTNEXTLINE(bugprone-sizeof-expression): 1 unless the member is an array

@@ -25,9 +25,7 @@ constexpr int32_t SchemaVersionOf() {
 }
 
 template <typename E>
-concept HasPrevious = requires {
-  typename E::Previous;
-};
+concept HasPrevious = requires { typename E::Previous; };
 
 // Returns how many of E and its previous versions have this type and version.
 template <typename E>

@@ -48,6 +48,7 @@ class KGroupedStream {
   KTable<K, A> Aggregate(const std::string& name, A initial, F f) const;
   // Groups the records by window too, so that each window is aggregated separately.
   TimeWindowedKStream<K, V> WindowedBy(TimeWindows windows) const;
+  // The same for session windows.
   SessionWindowedKStream<K, V> WindowedBy(SessionWindows windows) const;
   // A template, so that an untyped braced argument still selects one of the two overloads above.
   template <std::same_as<SlidingWindows> Windows>

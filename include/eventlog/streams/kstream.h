@@ -81,7 +81,8 @@ class KStream {
   // Appends each record to the topic whose name `f` returns. The record fails if there is no such
   // topic (kUnknownTopic), or if it is a tombstone that `f` does not take.
   template <typename F>
-  requires(!std::convertible_to<F, std::string>) void To(F f) const;
+    requires(!std::convertible_to<F, std::string>)
+  void To(F f) const;
   // Moves each record to the partition of its key, through a repartition topic; a record without a
   // key goes to any partition. Required before a join with a table if the key has changed.
   // Aggregations and stream-stream joins repartition automatically.

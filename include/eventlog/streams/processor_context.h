@@ -66,9 +66,10 @@ class ProcessorContext : public ProcessingContext {
     return Tell(&key, &value, options);
   }
   // Forwards a deletion of the key.
-  [[nodiscard]] absl::Status Forward(
-      const KOut& key, std::nullopt_t,
-      const ForwardOptions& options = {}) requires(!std::convertible_to<std::nullopt_t, VOut>) {
+  [[nodiscard]] absl::Status Forward(const KOut& key, std::nullopt_t,
+                                     const ForwardOptions& options = {})
+    requires(!std::convertible_to<std::nullopt_t, VOut>)
+  {
     return Tell(&key, nullptr, options);
   }
 
@@ -89,8 +90,9 @@ class FixedKeyProcessorContext : public ProcessingContext {
     return Tell(key_, &value, options);
   }
   // Forwards a deletion of the key.
-  [[nodiscard]] absl::Status Forward(std::nullopt_t, const ForwardOptions& options = {}) requires(
-      !std::convertible_to<std::nullopt_t, VOut>) {
+  [[nodiscard]] absl::Status Forward(std::nullopt_t, const ForwardOptions& options = {})
+    requires(!std::convertible_to<std::nullopt_t, VOut>)
+  {
     return Tell(key_, nullptr, options);
   }
 

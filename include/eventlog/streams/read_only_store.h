@@ -78,14 +78,16 @@ class ReadOnlyKeyValueStore {
   [[nodiscard]] absl::StatusOr<Entries> Range(const std::optional<K>& from,
                                               const std::optional<K>& to,
                                               std::size_t limit = kAll) const
-      requires(kWindowBytes == 0) {
+    requires(kWindowBytes == 0)
+  {
     using namespace streams_internal;  // NOLINT(build/namespaces)
     return Scan(KeysBetween(BytesOf<K>(PointerTo(from)), BytesOf<K>(PointerTo(to))), limit);
   }
   // Returns the first `limit` keys that begin with `prefix`: text, or a result of ToBytes.
   [[nodiscard]] absl::StatusOr<Entries> PrefixScan(std::string_view prefix,
                                                    std::size_t limit = kAll) const
-      requires(kWindowBytes == 0) {
+    requires(kWindowBytes == 0)
+  {
     return Scan(streams_internal::KeysWithPrefix(prefix), limit);
   }
 
@@ -95,13 +97,15 @@ class ReadOnlyKeyValueStore {
   template <typename Window = K>
   [[nodiscard]] absl::StatusOr<Entries> Fetch(const decltype(Window::key)& key, absl::Time from,
                                               absl::Time to, std::size_t limit = kAll) const
-      requires(kWindowBytes > 0) {
+    requires(kWindowBytes > 0)
+  {
     return Scan(streams_internal::WindowsBetween(ToBytes(key), from, to, kWindowBytes), limit);
   }
   // Like Fetch, for all keys.
   [[nodiscard]] absl::StatusOr<Entries> FetchAll(absl::Time from, absl::Time to,
                                                  std::size_t limit = kAll) const
-      requires(kWindowBytes > 0) {
+    requires(kWindowBytes > 0)
+  {
     return Scan(streams_internal::WindowsBetween(std::nullopt, from, to, kWindowBytes), limit);
   }
 

@@ -3,8 +3,10 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { types } from 'node:util';
 import { send } from './http.js';
-import { decodeRecord, encodeRecord, type JsonRecord } from './record-json.js';
+import { decodeRecord, encodeRecord, type JsonRecord, type RecordMetadata, type StoredRecord } from './record-json.js';
 import { countRunningTests } from './running-tests.js';
+
+export type { RecordMetadata, StoredRecord };
 
 /** A fault to inject, and the requests that it applies to. API and error names are Kafka's. */
 export interface Fault {
@@ -38,21 +40,6 @@ export interface ClientRequest {
   /** All its fields: { acks: -1, topics: [...], ... } */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- each API has fields of its own
   body: any;
-}
-
-export interface RecordMetadata {
-  partition: number;
-  offset: number;
-}
-
-export interface StoredRecord extends RecordMetadata {
-  topic: string;
-  timestampMs: number;
-  key: Buffer | null;
-  /** null: a tombstone */
-  value: Buffer | null;
-  /** In a name that is not valid UTF-8, bytes above 127 appear as U+DC80 to U+DCFF, which `append` converts back. */
-  headers: [name: string, value: Buffer | null][];
 }
 
 /** A result of `records` is valid as options. */

@@ -1,7 +1,21 @@
 /** Converts records to and from the broker's JSON. Rejects any input whose meaning the conversion would change. */
 import { isUtf8 } from 'node:buffer';
 import { inspect, types } from 'node:util';
-import type { StoredRecord } from './broker.js';
+
+export interface RecordMetadata {
+  partition: number;
+  offset: number;
+}
+
+export interface StoredRecord extends RecordMetadata {
+  topic: string;
+  timestampMs: number;
+  key: Buffer | null;
+  /** null: a tombstone */
+  value: Buffer | null;
+  /** In a name that is not valid UTF-8, bytes above 127 appear as U+DC80 to U+DCFF, which `append` converts back. */
+  headers: [name: string, value: Buffer | null][];
+}
 
 /** Bytes that are not valid UTF-8 are encoded as base64. */
 type JsonData = string | { base64: string } | null;

@@ -1,5 +1,9 @@
 /** Resets a broker before each test, unless another test is using it. */
-import type { Broker } from './broker.js';
+
+interface Broker {
+  readonly address: string;
+  reset(): Promise<void>;
+}
 
 /** A key of the tests' global object, because Jest's environment and its tests load separate copies of this module. */
 const counter = Symbol.for('@eventlog/broker.countRunningTests');

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { systemFor } from './wasi.js';
 
-/** The module's exports, described in src/components/wasm/exports.cc. */
+/** The module's exports, described in src/test_broker/wasm/exports.cc. */
 interface Exports {
   memory: WebAssembly.Memory;
   _initialize(): void;

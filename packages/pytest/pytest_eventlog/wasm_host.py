@@ -33,7 +33,7 @@ class _Client:
 
 
 class Host:
-    """Runs broker.wasm. src/components/wasm/exports.cc describes the functions that it calls."""
+    """Runs broker.wasm. src/test_broker/wasm/exports.cc describes the functions that it calls."""
 
     def __init__(self, servers: list[socket.socket], options: Namespace) -> None:
         engine = Engine()

@@ -21,9 +21,9 @@ using RecordTuple = std::tuple<std::string, int32_t, int64_t, int64_t>;
 class Member {
  public:
   Member(OpenLog& open, const std::string& group)
-      : log_(open.log), report_{group}, consumer_(Run([&] {
-          return log_.NewConsumer({.group = group});
-        })) {}
+      : log_(open.log),
+        report_{group},
+        consumer_(Run([&] { return log_.NewConsumer({.group = group}); })) {}
   ~Member() {
     const GilRelease release;  // closing notifies the log's owner, which may block
     consumer_ = Consumer();

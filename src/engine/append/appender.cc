@@ -23,15 +23,9 @@ absl::Status Appender::EnsureJournalSpace(int64_t queued_bytes, const SpaceNeed&
 absl::StatusOr<int64_t> Appender::Append(const TopicState& topic, int32_t partition,
                                          absl::Span<const ProducerRecord> records,
                                          const LogMoment& now) const {
-  EVENTLOG_RETURN_IF_ERROR(topic.CheckNotDeleted());
   const bool needs_replicas = topic.needs_replicas();
-  if (needs_replicas) EVENTLOG_RETURN_IF_ERROR(environment_.replicator->AwaitReplicas(topic));
-  EVENTLOG_RETURN_IF_ERROR(EnsureJournalSpace());
+  EVENTLOG_ASSIGN_OR_RETURN(const Appended appended, BeginAppend(topic, partition, records, now));
   const auto& target = topic.partition(partition);
-  const bool expects = std::any_of(records.begin(), records.end(), HasExpectation);
-  EVENTLOG_ASSIGN_OR_RETURN(
-      const Appended appended,
-      expects ? AppendExpected(topic, partition, records, now) : target->Append(records, now));
   if (absl::Status stored = AwaitAppend(journal(), target, appended); !stored.ok()) {
     return admission_.Explain(stored);
   }
@@ -103,9 +97,14 @@ absl::StatusOr<Appended> Appender::BeginEncoded(const TopicState& topic, int32_t
 absl::StatusOr<Appended> Appender::BeginAppend(const TopicState& topic, int32_t partition,
                                                absl::Span<const ProducerRecord> records,
                                                const LogMoment& now, Receipt* receipt) const {
-  EVENTLOG_RETURN_IF_ERROR(environment_.replicator->AwaitReplicas(topic));
+  EVENTLOG_RETURN_IF_ERROR(topic.CheckNotDeleted());
+  if (topic.needs_replicas()) {
+    EVENTLOG_RETURN_IF_ERROR(environment_.replicator->AwaitReplicas(topic));
+  }
   EVENTLOG_RETURN_IF_ERROR(EnsureJournalSpace());
-  return AppendExpected(topic, partition, records, now, receipt);
+  return std::any_of(records.begin(), records.end(), HasExpectation)
+             ? AppendExpected(topic, partition, records, now, receipt)
+             : topic.partition(partition)->Append(records, now, {}, receipt);
 }
 
 absl::StatusOr<Appended> Appender::AppendExpected(const TopicState& topic, int32_t partition,

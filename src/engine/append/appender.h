@@ -68,11 +68,11 @@ class Appender {
   // Like Append, for several partitions of one topic. Sets first_offset in each part.
   absl::Status AppendToSeveral(const TopicState& topic, absl::Span<WritePart> parts,
                                const Expectations& expectations, const LogMoment& now) const;
-  // Appends records on behalf of a guest, without waiting for the acknowledgement. The caller
-  // afterwards waits with AwaitResolved.
+  // The first step of Append, which does not wait for the acknowledgement. The caller afterwards
+  // waits with AwaitResolved. `receipt` is set if the records come from a guest.
   absl::StatusOr<Appended> BeginAppend(const TopicState& topic, int32_t partition,
                                        absl::Span<const ProducerRecord> records,
-                                       const LogMoment& now, Receipt* receipt) const;
+                                       const LogMoment& now, Receipt* receipt = nullptr) const;
   // Atomically appends records to several partitions (one WritePart each), in one journal group.
   // `sync` forces an fsync even if no topic requires one.
   absl::Status WriteParts(std::vector<WritePart>* parts, const Expectations& expectations,
@@ -91,7 +91,7 @@ class Appender {
                          const LogMoment& now, bool sync) const;
   absl::StatusOr<Appended> AppendExpected(const TopicState& topic, int32_t partition,
                                           absl::Span<const ProducerRecord> records,
-                                          const LogMoment& now, Receipt* receipt = nullptr) const;
+                                          const LogMoment& now, Receipt* receipt) const;
   absl::Status AppendAndAwait(absl::Span<WritePart> parts, const Expectations& expectations,
                               const LogMoment& now) const;
 

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "engine/maintenance/checkpointer.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {

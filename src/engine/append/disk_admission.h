@@ -7,11 +7,12 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "engine/append/write_kind.h"
-#include "engine/maintenance/checkpointer.h"
 #include "engine/maintenance/retention_manager.h"
 #include "engine/storage/log_storage.h"
 
 namespace eventlog::inline v1::internal {
+
+class Checkpointer;
 
 // The parts of the log that the DiskAdmission uses. They must outlive it.
 struct AdmissionEnvironment {

@@ -109,4 +109,11 @@ absl::Status CheckAnyRecord(const ProducerRecord& record, const RecordLimits& li
   return problems.status();
 }
 
+absl::Status CallCheck::TooLarge() const {
+  return MakeError(ErrorReason::kRecordTooLarge,
+                   fmt::format("the write is too large: its first records need {} "
+                               "bytes, but {} is {}",
+                               bytes_, limit_, max_bytes_));
+}
+
 }  // namespace eventlog::inline v1::internal

@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "base/error.h"
 #include "catalog/topic_config.h"
 #include "eventlog/record.h"
 #include "format/record.h"
@@ -87,5 +88,30 @@ inline absl::Status CheckRecord(const ProducerRecord& record, const RecordLimits
     return absl::OkStatus();
   return CheckAnyRecord(record, limits);
 }
+
+// The records of one call, which may be for several partitions.
+class CallCheck {
+ public:
+  // `limit` is the name of `max_bytes` in messages.
+  CallCheck(int64_t max_bytes, const char* limit) : max_bytes_(max_bytes), limit_(limit) {}
+
+  // Calls `check` with each record, and counts its size. The error has the record's index.
+  template <typename Record, typename Check>
+  absl::Status Add(absl::Span<Record> records, const Check& check) {
+    for (std::size_t i = 0; i < records.size(); ++i) {
+      if (absl::Status valid = check(records[i]); !valid.ok()) return WithFailedIndex(valid, i);
+      bytes_ += static_cast<int64_t>(MaxEncodedRecordBytes(records[i]));
+      if (bytes_ > max_bytes_) return WithFailedIndex(TooLarge(), i);
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  absl::Status TooLarge() const;
+
+  int64_t max_bytes_;
+  const char* limit_;
+  int64_t bytes_ = 0;
+};
 
 }  // namespace eventlog::inline v1::internal

@@ -19,13 +19,13 @@
 #include "engine/append/record_check.h"
 #include "engine/keys/managed_condition.h"
 #include "eventlog/record.h"
-#include "journal/journal.h"
 #include "partition/append_condition.h"
 #include "partition/partition.h"
 #include "partition/write_part.h"
 
 namespace eventlog::inline v1::internal {
 
+class Journal;
 class KeySearch;
 class TopicState;
 

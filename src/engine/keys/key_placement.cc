@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "engine/append/partitioner.h"
 #include "format/record.h"
+#include "partition/external_writes.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -35,7 +36,7 @@ absl::StatusOr<bool> AddKeys(const StoredBatch& batch, int32_t partition, int32_
 
 // Samples the oldest keys of the partition. Returns true if they all hash to this partition.
 absl::StatusOr<bool> HasOnlyHomeKeys(Partition* partition, int32_t count) {
-  EVENTLOG_RETURN_IF_ERROR(partition->CheckReadable());
+  EVENTLOG_RETURN_IF_ERROR(partition->external().CheckReadable());
   const int32_t number = partition->name().identity.partition;
   const int64_t end = partition->high_watermark();
   std::set<int32_t> hashes;

@@ -12,6 +12,8 @@
 #include "engine/topics/topic_state.h"
 #include "fmt/format.h"
 #include "partition/append_wait.h"
+#include "partition/external_writes.h"
+#include "segment/segment.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -107,7 +109,7 @@ void KeySearch::AddPartitionsWithMisplacedRecords() {
     KeyLookup lookup = LookupIn(partition);
     const auto newest = lookup.FindNewest();
     if (!newest.ok() || newest->has_value() || lookup.met_open() ||
-        !topic_.partition(partition)->CheckReadable().ok()) {
+        !topic_.partition(partition)->external().CheckReadable().ok()) {
       sources_.push_back({partition, 0});
     }
   }
@@ -161,7 +163,7 @@ absl::StatusOr<KeySearch::FoundList> KeySearch::FindNewestOfEach(
   FoundList found;
   for (const Source& source : sources_) {
     Partition* const partition = topic_.partition(source.partition).get();
-    if (source.partition != home()) EVENTLOG_RETURN_IF_ERROR(partition->CheckReadable());
+    if (source.partition != home()) EVENTLOG_RETURN_IF_ERROR(partition->external().CheckReadable());
     KeyLookup lookup(partition, key_);
     EVENTLOG_ASSIGN_OR_RETURN(std::optional<KeyedRecord> newest, lookup.FindNewest());
     if (newest.has_value()) found.push_back({source.partition, *std::move(newest)});

@@ -3,6 +3,7 @@
 #include <limits>
 #include <set>
 
+#include "engine/storage/log_storage.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/status_macros.h"
 #include "partition/encoded_batch.h"

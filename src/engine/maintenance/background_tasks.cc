@@ -5,8 +5,11 @@
 #include <optional>
 #include <vector>
 
+#include "engine/maintenance/checkpointer.h"
 #include "engine/maintenance/seal_partitions.h"
 #include "eventlog/status_macros.h"
+#include "journal/journal.h"
+#include "partition/segment_maintenance.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -135,7 +138,7 @@ absl::StatusOr<bool> BackgroundTasks::SealOlderThan(absl::Duration age) {
   }
   const absl::Status sealed = SealPartitions(aged, *environment_.storage, *environment_.role);
   EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
-  for (const auto& partition : partitions) partition->RollIfAged();
+  for (const auto& partition : partitions) partition->maintenance().RollIfAged();
   EVENTLOG_RETURN_IF_ERROR(sealed);
   return has_younger;
 }

@@ -8,13 +8,14 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "catalog/topic_config.h"
-#include "engine/maintenance/checkpointer.h"
 #include "engine/maintenance/retention_manager.h"
 #include "engine/maintenance/scheduler.h"
 #include "engine/storage/log_storage.h"
 #include "engine/topics/open_topics.h"
 
 namespace eventlog::inline v1::internal {
+
+class Checkpointer;
 
 // The parts of the log that the BackgroundTasks use. They must outlive them.
 struct TasksEnvironment {

@@ -10,7 +10,9 @@
 #include "engine/maintenance/seal_partitions.h"
 #include "engine/storage/recovery.h"
 #include "format/file_names.h"
+#include "journal/journal.h"
 #include "partition/carry_over.h"
+#include "partition/segment_maintenance.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -204,9 +206,9 @@ absl::Status Checkpointer::RunSteps(Purpose purpose, absl::Span<const LogStart> 
   checkpoint.partitions.resize(partitions.size());
   const auto sync = [&](std::size_t i) {
     const auto start = log_start_of.find(partitions[i].get());
-    EVENTLOG_ASSIGN_OR_RETURN(
-        checkpoint.partitions[i],
-        partitions[i]->SyncForCheckpoint(start == log_start_of.end() ? 0 : start->second));
+    EVENTLOG_ASSIGN_OR_RETURN(checkpoint.partitions[i],
+                              partitions[i]->maintenance().SyncForCheckpoint(
+                                  start == log_start_of.end() ? 0 : start->second));
     return absl::OkStatus();
   };
   EVENTLOG_RETURN_IF_ERROR(environment_.role->ForEachPartition(partitions.size(), sync));
@@ -217,7 +219,7 @@ absl::Status Checkpointer::RunSteps(Purpose purpose, absl::Span<const LogStart> 
   target_.NoteCheckpoint(begun, Now());
   bool may_compact = false;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
-    const bool has_more = partitions[i]->NoteCheckpoint(checkpoint.partitions[i]);
+    const bool has_more = partitions[i]->maintenance().NoteCheckpoint(checkpoint.partitions[i]);
     may_compact = may_compact || (has_more && partitions[i]->config().is_compacted);
   }
   if (may_compact) environment_.schedule_compaction();
@@ -229,7 +231,7 @@ absl::Status Checkpointer::RunSteps(Purpose purpose, absl::Span<const LogStart> 
   for (const AppendPause& pause : pauses) pause.DropDeletedBatches();
   for (const LogStart& start : internal_starts) {
     // If a segment cannot be removed now, the next checkpoint or recovery removes it.
-    static_cast<void>(start.partition->RemoveBelowLogStart());
+    static_cast<void>(start.partition->maintenance().RemoveBelowLogStart());
   }
   return absl::OkStatus();
 }
@@ -250,7 +252,7 @@ absl::Status Checkpointer::TrimInternalTopicsInMemory() {
   absl::Status status;
   for (const LogStart& start : InternalLogStarts(nullptr)) {
     if (start.offset > start.partition->log_start_offset()) status.Update(DeleteBelow({&start, 1}));
-    status.Update(start.partition->RemoveBelowLogStart());
+    status.Update(start.partition->maintenance().RemoveBelowLogStart());
   }
   return status;
 }
@@ -273,7 +275,8 @@ absl::Status Checkpointer::DeleteBelow(absl::Span<const LogStart> log_starts) {
   } else {
     EVENTLOG_RETURN_IF_ERROR(CheckpointLogStarts(log_starts));
   }
-  for (const LogStart& start : log_starts) start.partition->RemoveBelowLogStart().IgnoreError();
+  for (const LogStart& start : log_starts)
+    start.partition->maintenance().RemoveBelowLogStart().IgnoreError();
   environment_.storage->reserve()
       ->Refill()
       .IgnoreError();  // before another program takes the space
@@ -318,7 +321,8 @@ absl::Status Checkpointer::AdvanceBelowCheckpoint(absl::Span<const LogStart> log
     for (const LogStart& start : advanced) start.partition->SetLogStart(start.offset);
   }
   absl::Status status;
-  for (const LogStart& start : advanced) status.Update(start.partition->RemoveBelowLogStart());
+  for (const LogStart& start : advanced)
+    status.Update(start.partition->maintenance().RemoveBelowLogStart());
   return status;
 }
 

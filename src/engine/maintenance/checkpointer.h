@@ -20,6 +20,7 @@
 #include "engine/topics/checkpointed_topic.h"
 #include "engine/topics/open_topics.h"
 #include "io/durable_file.h"
+#include "journal/journal.h"
 #include "journal/journal_target.h"
 #include "partition/append_pause.h"
 

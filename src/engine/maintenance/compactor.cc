@@ -4,12 +4,15 @@
 
 #include "base/error.h"
 #include "engine/call.h"
+#include "engine/maintenance/checkpointer.h"
 #include "engine/offsets/group_offsets.h"
 #include "engine/topics/topic_state.h"
 #include "format/file_names.h"
 #include "group/holds.h"
 #include "io/durable_file.h"
+#include "partition/compaction.h"
 #include "partition/record_removal.h"
+#include "partition/segment_maintenance.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -57,6 +60,8 @@ int64_t FirstHeldOffset(const Holds& holds, const OpenTopics& topics, const Part
 
 }  // namespace
 
+Compactor::~Compactor() = default;
+
 Compactor::Compactor(const CompactorEnvironment& environment)
     : environment_(environment),
       task_(environment_.scheduler->Add([this] { DoStep(); })),
@@ -83,7 +88,8 @@ void Compactor::End() {
 void Compactor::RollOverdueSegments() {
   bool has_rolled = false;
   for (const auto& partition : environment_.topics->Partitions()) {
-    if (IsRollOverdue(*partition, environment_.time->NowMs()) && partition->BeginSegment().ok()) {
+    if (IsRollOverdue(*partition, environment_.time->NowMs()) &&
+        partition->maintenance().BeginSegment().ok()) {
       has_rolled = true;
     }
   }
@@ -97,7 +103,7 @@ void Compactor::StartIfDue() {
   const Holds holds(environment_.tombstones.groups->store(), environment_.tombstones.shares);
   for (const auto& partition : environment_.topics->Partitions()) {
     if (!partition->config().is_compacted) continue;
-    const CompactionReport last = partition->compaction_report();
+    const CompactionReport last = partition->maintenance().compaction_report();
     if (!last.error.ok() && now_ms - last.ended_ms < kRetryAfterMs) continue;
     const int64_t end = FirstHeldOffset(holds, *environment_.topics, partition->name());
     const absl::StatusOr<bool> due = IsCompactionDue(*partition, end, now_ms);
@@ -141,7 +147,7 @@ std::shared_ptr<TombstoneReaders> Compactor::StepInBackground() {
   if (!done.ok() || *done) {
     const Partition& partition = running_->partition();
     const bool has_deadline = partition.config().max_compaction_lag_ms != kUnlimited;
-    if (has_deadline && partition.compaction_report().records_removed > 0)
+    if (has_deadline && partition.maintenance().compaction_report().records_removed > 0)
       environment_.eraser->Schedule();
     End();
   }
@@ -161,7 +167,7 @@ void Compactor::RunBetweenSteps(absl::FunctionRef<void()> work) {
 
 absl::StatusOr<CompactionReport> Compactor::Compact(const std::shared_ptr<Partition>& partition) {
   MutexLock one_call(&call_mutex_);
-  EVENTLOG_RETURN_IF_ERROR(partition->BeginSegment());
+  EVENTLOG_RETURN_IF_ERROR(partition->maintenance().BeginSegment());
   // Compaction may rewrite only segments that precede the segment named in the checkpoint, so make
   // a new checkpoint after the roll.
   EVENTLOG_RETURN_IF_ERROR(environment_.checkpointer->Make());
@@ -188,20 +194,20 @@ absl::StatusOr<CompactionReport> Compactor::Compact(const std::shared_ptr<Partit
   if (environment_.gate->is_shut())
     return ClosedError("the log");  // abort, so that Close need not wait
   // This also removes leftover files of segments that compaction has replaced.
-  EVENTLOG_RETURN_IF_ERROR(partition->RemoveBelowLogStart());
+  EVENTLOG_RETURN_IF_ERROR(partition->maintenance().RemoveBelowLogStart());
   FairMutexLock lock(&mutex_);
   End();  // the background thread may have begun another draft
   EVENTLOG_RETURN_IF_ERROR(
       RemoveStrayFiles(environment_.storage->files()->file_system(), *partition));
-  return partition->compaction_report();
+  return partition->maintenance().compaction_report();
 }
 
 absl::Status Compactor::RemoveRecords(const TopicState& topic, absl::Span<const int64_t> offsets) {
   MutexLock one_call(&call_mutex_);
   Partition* const managed = topic.partition(0).get();
-  if (const auto rolled = managed->ReplaceableSegments();
+  if (const auto rolled = managed->maintenance().ReplaceableSegments();
       !offsets.empty() && (rolled.empty() || rolled.back()->next_offset() <= offsets.back())) {
-    EVENTLOG_RETURN_IF_ERROR(managed->BeginSegment());
+    EVENTLOG_RETURN_IF_ERROR(managed->maintenance().BeginSegment());
   }
   // This also proves to read-only logs that the earlier writes are durable. They must be able to
   // see those before they can see a rewritten segment.
@@ -213,7 +219,8 @@ absl::Status Compactor::RemoveRecords(const TopicState& topic, absl::Span<const 
     EVENTLOG_RETURN_IF_ERROR(topic.CheckNotDeleted());
     EVENTLOG_RETURN_IF_ERROR(removal.Step(kStepBytes));
   }
-  EVENTLOG_RETURN_IF_ERROR(managed->RemoveBelowLogStart());  // retries failed deletions
+  EVENTLOG_RETURN_IF_ERROR(
+      managed->maintenance().RemoveBelowLogStart());  // retries failed deletions
   return RemoveStrayFiles(environment_.storage->files()->file_system(), *managed);
 }
 

@@ -15,16 +15,18 @@
 #include "base/health.h"
 #include "base/log_time.h"
 #include "base/mutex.h"
-#include "engine/maintenance/checkpointer.h"
 #include "engine/maintenance/eraser.h"
 #include "engine/maintenance/scheduler.h"
 #include "engine/maintenance/thinner.h"
 #include "engine/maintenance/tombstone_readers.h"
 #include "engine/storage/log_storage.h"
 #include "engine/topics/open_topics.h"
-#include "partition/compaction.h"
+#include "partition/compaction_report.h"
 
 namespace eventlog::inline v1::internal {
+
+class Checkpointer;
+class Compaction;
 
 // The parts of the log that the Compactor uses. They must outlive it.
 struct CompactorEnvironment {
@@ -44,6 +46,7 @@ struct CompactorEnvironment {
 class Compactor {
  public:
   explicit Compactor(const CompactorEnvironment& environment);
+  ~Compactor();
 
   // Schedules a search for partitions to compact. The background thread compacts them in steps.
   void Schedule() { environment_.scheduler->Schedule(task_, absl::ZeroDuration()); }

@@ -6,7 +6,11 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "engine/maintenance/checkpointer.h"
 #include "engine/topics/topic_state.h"
+#include "journal/arena.h"
+#include "journal/journal.h"
+#include "segment/segment.h"
 
 namespace eventlog::inline v1::internal {
 namespace {

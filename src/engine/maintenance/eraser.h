@@ -20,7 +20,6 @@
 
 #include "absl/status/status.h"
 #include "base/mutex.h"
-#include "engine/maintenance/checkpointer.h"
 #include "engine/maintenance/scheduler.h"
 #include "engine/notifier.h"
 #include "engine/storage/log_storage.h"
@@ -29,6 +28,7 @@
 
 namespace eventlog::inline v1::internal {
 
+class Checkpointer;
 class TopicState;
 
 // The parts of the log that the Eraser uses. They must outlive it.

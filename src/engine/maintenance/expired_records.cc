@@ -2,13 +2,16 @@
 
 #include <vector>
 
+#include "partition/segment_maintenance.h"
+#include "segment/segment.h"
+
 namespace eventlog::inline v1::internal {
 
 absl::StatusOr<int64_t> ExpiredBelow(Partition* partition, RetentionLimits limits,
                                      const LogTime& time) {
   const int64_t now_ms = time.NowMs();
   if (limits.retention_ms >= 0) limits.retention_ms = time.WithGaps(limits.retention_ms);
-  const RetentionView view = partition->retention_view();
+  const RetentionView view = partition->maintenance().retention_view();
   std::vector<RetainedPartition::Segment> segments;
   for (const auto& segment : view.segments) {
     segments.push_back({segment->base_offset(), segment->end_position()});

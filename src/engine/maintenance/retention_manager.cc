@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/maintenance/checkpointer.h"
 #include "engine/maintenance/expired_records.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/status_macros.h"
@@ -13,6 +14,8 @@
 #include "fmt/ranges.h"
 #include "format/catalog_file.h"
 #include "format/change.h"
+#include "partition/segment_maintenance.h"
+#include "segment/segment.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -70,7 +73,7 @@ absl::Status RetentionManager::DeleteRecords(const std::shared_ptr<Partition>& p
     const LogStart log_start = {partition, offset};
     EVENTLOG_RETURN_IF_ERROR(AdvanceLogStarts({&log_start, 1}));
   }
-  return partition->RemoveBelowLogStart();  // reports files that could not be deleted
+  return partition->maintenance().RemoveBelowLogStart();  // reports files that could not be deleted
 }
 
 void RetentionManager::CheckTopicsAndSchedule(absl::Duration delay) {
@@ -239,7 +242,7 @@ void RetentionManager::Retain() {
     const std::vector<Holder> holders = holds.Of(held);
     for (const auto& partition : topic->partitions()) {
       // Remove segments that an earlier run could not remove.
-      static_cast<void>(partition->RemoveBelowLogStart());
+      static_cast<void>(partition->maintenance().RemoveBelowLogStart());
       auto deletion = Plan(partition, holds, held, holders);
       if (deletion.ok()) deletions.push_back(*std::move(deletion));
     }

@@ -13,19 +13,21 @@
 #include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "catalog/topic_config.h"
-#include "engine/maintenance/checkpointer.h"
 #include "engine/maintenance/compactor.h"
 #include "engine/maintenance/eraser.h"
 #include "engine/maintenance/scheduler.h"
 #include "engine/notifier.h"
 #include "engine/replicas/replicator.h"
 #include "engine/role.h"
+#include "engine/topics/checkpointed_topic.h"
 #include "engine/topics/open_topics.h"
 #include "group/holds.h"
 #include "group/offset_store.h"
 #include "group/share_groups.h"
 
 namespace eventlog::inline v1::internal {
+
+class Checkpointer;
 
 // The parts of the log that the RetentionManager uses. They must outlive it.
 struct RetentionEnvironment {

@@ -28,7 +28,7 @@
 #include "engine/notifier.h"
 #include "engine/role.h"
 #include "group/share_groups.h"
-#include "partition/segment_rewriter.h"
+#include "partition/tombstone_guard.h"
 
 namespace eventlog::inline v1::internal {
 

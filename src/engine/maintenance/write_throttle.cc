@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/monotonic.h"
+#include "journal/journal.h"
 
 namespace eventlog::inline v1::internal {
 namespace {

@@ -1,16 +1,16 @@
 // Backpressure for writers that fill the journal faster than checkpoints free it. Once the journal
 // is half full, writes are spread over the rest of its space until a checkpoint ends (see
-// journal/write_rate.h). Each write is then delayed a little, where otherwise all would stop at a
-// full journal until the end of the checkpoint.
+// engine/maintenance/write_rate.h). Each write is then delayed a little, where otherwise all would
+// stop at a full journal until the end of the checkpoint.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 
 #include "base/mutex.h"
+#include "engine/maintenance/write_rate.h"
 #include "engine/storage/log_storage.h"
 #include "engine/topics/open_topics.h"
-#include "journal/write_rate.h"
 
 namespace eventlog::inline v1::internal {
 

@@ -145,7 +145,7 @@ absl::Status GroupOffsets::ChangeNotes(std::string_view group,
     if (change.offset != kDeletesNote) {
       value = {change.offset, -1, environment_.time->Now().wall_ms, change.metadata};
     }
-    if (value.has_value() && change.topic == kHealthNote) {
+    if (value.has_value() && (change.topic == kHealthNote || change.topic == kMembersNote)) {
       EVENTLOG_ASSIGN_OR_RETURN(const auto topic, OpenTopic());
       value->leader_epoch = topic->partition(0)->leader_epoch();
     }

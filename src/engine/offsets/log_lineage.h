@@ -8,6 +8,8 @@
 
 #include "absl/status/status.h"
 #include "engine/engine.h"
+#include "engine/local_mutations.h"
+#include "engine/replicas/replica_applier.h"
 #include "format/runner_notes.h"
 
 namespace eventlog::inline v1::internal {

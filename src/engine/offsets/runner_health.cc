@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "engine/engine.h"
+#include "engine/local_mutations.h"
 #include "engine/topics/topic_state.h"
 #include "format/runner_notes.h"
 #include "group/holds.h"

@@ -7,12 +7,14 @@
 #include <utility>
 
 #include "base/error.h"
+#include "engine/maintenance/checkpointer.h"
 #include "engine/queues/job_index.h"
 #include "engine/topics/replay.h"
 #include "engine/topics/topic_manager.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/dead_letter.h"
 #include "fmt/format.h"
+#include "format/change.h"
 #include "format/record_batch.h"
 
 namespace eventlog::inline v1::internal {

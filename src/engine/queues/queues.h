@@ -11,7 +11,6 @@
 #include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "engine/append/appender.h"
-#include "engine/maintenance/checkpointer.h"
 #include "engine/queues/acknowledgements.h"
 #include "engine/queues/job_outcomes.h"
 #include "engine/replicas/replicator.h"
@@ -23,6 +22,7 @@
 
 namespace eventlog::inline v1::internal {
 
+class Checkpointer;
 class TopicManager;
 class TopicState;
 

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "base/error.h"
+#include "engine/maintenance/checkpointer.h"
 #include "engine/topics/replay.h"
 #include "engine/topics/topic_state.h"
 #include "fmt/format.h"

@@ -8,7 +8,6 @@
 
 #include "absl/status/status.h"
 #include "engine/maintenance/background_tasks.h"
-#include "engine/maintenance/checkpointer.h"
 #include "engine/maintenance/eraser.h"
 #include "engine/queues/queues.h"
 #include "engine/role.h"
@@ -19,6 +18,8 @@
 #include "group/offset_store.h"
 
 namespace eventlog::inline v1::internal {
+
+class Checkpointer;
 
 // The parts of the log that the ReplicaApplier uses. They must outlive it.
 struct ApplierEnvironment {

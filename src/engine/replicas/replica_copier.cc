@@ -5,8 +5,12 @@
 #include <set>
 #include <utility>
 
+#include "catalog/checkpoint_file.h"
+#include "engine/maintenance/checkpointer.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/status_macros.h"
+#include "partition/replica_copy.h"
+#include "partition/segment_maintenance.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -28,7 +32,8 @@ absl::StatusOr<std::map<PartitionKey, int64_t>> ReplicaCopier::SealShareState() 
   if (!topic.ok()) return ends;
   for (const auto& partition : (*topic)->partitions()) {
     EVENTLOG_RETURN_IF_ERROR(partition->SealAll());
-    EVENTLOG_ASSIGN_OR_RETURN(const PartitionCheckpoint stored, partition->SyncForCheckpoint(0));
+    EVENTLOG_ASSIGN_OR_RETURN(const PartitionCheckpoint stored,
+                              partition->maintenance().SyncForCheckpoint(0));
     ends[{stored.topic_id, stored.partition}] = stored.end_offset;
   }
   return ends;
@@ -137,12 +142,14 @@ absl::Status ReplicaCopier::SkipTo(absl::Span<const LogStart> log_starts) const 
   // all those offsets are durable.
   const Checkpointer::Guard no_checkpoint(environment_.checkpointer);
   for (const LogStart& each : log_starts) {
-    EVENTLOG_RETURN_IF_ERROR(each.partition->SkipTo(each.offset));
+    EVENTLOG_RETURN_IF_ERROR(ReplicaCopy(each.partition.get()).SkipTo(each.offset));
   }
   // After this checkpoint, nothing references the segments below the new log start offsets.
   EVENTLOG_RETURN_IF_ERROR(environment_.checkpointer->MakeGuarded());
   for (const LogStart& each : log_starts) {
-    each.partition->RemoveBelowLogStart().IgnoreError();  // a leftover file is harmless
+    each.partition->maintenance()
+        .RemoveBelowLogStart()
+        .IgnoreError();  // a leftover file is harmless
   }
   return absl::OkStatus();
 }

@@ -13,7 +13,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/maintenance/checkpointer.h"
 #include "engine/replicas/replica_applier.h"
 #include "engine/storage/log_storage.h"
 #include "engine/topics/open_topics.h"
@@ -23,6 +22,8 @@
 #include "format/file_names.h"
 
 namespace eventlog::inline v1::internal {
+
+class Checkpointer;
 
 // The metadata that a replica needs to copy a log.
 struct LogCopy {

@@ -10,6 +10,7 @@
 #include "backup/replica_state.h"
 #include "base/error.h"
 #include "catalog/pending_catalog.h"
+#include "engine/maintenance/checkpointer.h"
 #include "engine/storage/hand_over.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
@@ -17,6 +18,8 @@
 #include "format/restore_staging.h"
 #include "inspect/stored_file.h"
 #include "io/durable_file.h"
+#include "journal/arena.h"
+#include "journal/journal.h"
 
 namespace eventlog::inline v1::internal {
 

@@ -9,7 +9,6 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "base/mutex.h"
-#include "engine/maintenance/checkpointer.h"
 #include "engine/maintenance/eraser.h"
 #include "engine/notifier.h"
 #include "engine/storage/log_storage.h"
@@ -18,6 +17,8 @@
 #include "engine/topics/topic_manager.h"
 
 namespace eventlog::inline v1::internal {
+
+class Checkpointer;
 
 // The parts of the log that the LogLoader uses. They must outlive it.
 struct LoaderEnvironment {

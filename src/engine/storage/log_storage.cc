@@ -11,6 +11,10 @@
 #include "format/file_names.h"
 #include "io/monitored_files.h"
 #include "io/posix_file_system.h"
+#include "journal/arena.h"
+#include "journal/journal.h"
+#include "segment/batch_cache.h"
+#include "segment/key_index_cache.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -24,6 +28,8 @@ constexpr int64_t kKeyRecordsPart = 4;  // the key lookup cache gets an extra ca
 LogStorage::LogStorage(StorageEnvironment environment)
     : environment_(std::move(environment)),
       errors_(environment_.options->clock, environment_.notifier->events()) {}
+
+LogStorage::~LogStorage() = default;
 
 void LogStorage::Open(std::unique_ptr<FileSystem> own_file_system) {
   const LogOptions& options = *environment_.options;

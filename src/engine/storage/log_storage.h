@@ -17,13 +17,11 @@
 #include "eventlog/options.h"
 #include "io/disk_reserve.h"
 #include "io/file_cache.h"
-#include "journal/arena.h"
-#include "journal/journal.h"
 #include "partition/partition.h"
-#include "segment/batch_cache.h"
-#include "segment/key_index_cache.h"
 
 namespace eventlog::inline v1::internal {
+
+class SyncProof;
 
 // The parts of the log that the LogStorage uses. They must outlive it.
 struct StorageEnvironment {
@@ -47,6 +45,7 @@ struct Announcements {
 class LogStorage {
  public:
   explicit LogStorage(StorageEnvironment environment);
+  ~LogStorage();
 
   // Creates the parts, without reading or writing any file. The accessors return null before. If
   // `own_file_system` is null, uses LogOptions::file_system.

@@ -11,6 +11,7 @@
 #include "format/leader_epoch.h"
 #include "group/offset_store.h"
 #include "group/share_groups.h"
+#include "journal/journal.h"
 #include "journal/journal_reader.h"
 #include "partition/partition_recovery.h"
 #include "partition/restore_gap.h"

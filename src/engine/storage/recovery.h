@@ -20,6 +20,7 @@
 #include "format/file_names.h"
 #include "io/durable_file.h"
 #include "io/file_cache.h"
+#include "journal/journal.h"
 #include "partition/partition.h"
 
 namespace eventlog::inline v1::internal {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "engine/maintenance/checkpointer.h"
 #include "engine/topics/topic_state.h"
 
 namespace eventlog::inline v1::internal {

@@ -8,7 +8,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/gate.h"
-#include "engine/maintenance/checkpointer.h"
 #include "engine/maintenance/scheduler.h"
 #include "engine/notifier.h"
 #include "engine/storage/log_storage.h"
@@ -19,6 +18,8 @@
 #include "engine/topics/topic_manager.h"
 
 namespace eventlog::inline v1::internal {
+
+class Checkpointer;
 
 // The parts of the log that the LogTailer uses. They must outlive it.
 struct TailerEnvironment {

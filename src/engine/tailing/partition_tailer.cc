@@ -10,6 +10,7 @@
 #include "format/file_names.h"
 #include "inspect/reader_sync.h"
 #include "io/durable_file.h"
+#include "partition/external_writes.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -207,7 +208,7 @@ absl::Status PartitionTailer::Settle(const absl::Status& refresh_status, Followe
   const PartitionCheckpoint proven = metadata_->EntryOf({name.topic_id, name.identity.partition});
   // Publish the error together with the offsets from the checkpoint, so that a waiting reader wakes
   // up and sees the error.
-  followed->shown->PublishWritten(
+  followed->shown->external().PublishWritten(
       {.leader_epoch = metadata_->checkpoint().leader_epoch,
        .log_start_offset = proven.log_start_offset,
        .end_offset = std::max(proven.log_start_offset, proven.end_offset),
@@ -262,7 +263,7 @@ absl::Status PartitionTailer::Publish(const absl::Status& refreshed, Followed* f
   for (const inspect::TailFrame* const frame : stored.FramesFrom(shown_end)) {
     written.frames.push_back(frame->frame);
   }
-  shown.PublishWritten(written);
+  shown.external().PublishWritten(written);
   published_records_ += std::max<int64_t>(shown.high_watermark() - shown_end, 0);
   followed->generation = generation;
   followed->sealed_end = sealed_end;

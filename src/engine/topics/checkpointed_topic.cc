@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "eventlog/status_macros.h"
+#include "segment/segment.h"
 
 namespace eventlog::inline v1::internal {
 

@@ -4,11 +4,14 @@
 #include <set>
 
 #include "base/error.h"
+#include "engine/maintenance/checkpointer.h"
+#include "engine/storage/recovery.h"
 #include "engine/topics/topic_state.h"
 #include "fmt/format.h"
 #include "format/catalog_file.h"
 #include "format/change.h"
 #include "format/growth_history.h"
+#include "journal/journal.h"
 
 namespace eventlog::inline v1::internal {
 namespace {

@@ -15,7 +15,6 @@
 #include "base/mutex.h"
 #include "catalog/topic_config.h"
 #include "engine/maintenance/background_tasks.h"
-#include "engine/maintenance/checkpointer.h"
 #include "engine/maintenance/compactor.h"
 #include "engine/maintenance/eraser.h"
 #include "engine/notifier.h"
@@ -24,12 +23,14 @@
 #include "engine/role.h"
 #include "engine/send/sender.h"
 #include "engine/storage/log_storage.h"
-#include "engine/storage/recovery.h"
 #include "engine/topics/open_topics.h"
 #include "engine/topics/unpublished_topics.h"
 #include "group/share_groups.h"
 
 namespace eventlog::inline v1::internal {
+
+class Checkpointer;
+struct RecoveredLog;
 
 // The parts of the log that the TopicManager uses. They must outlive it.
 struct TopicEnvironment {

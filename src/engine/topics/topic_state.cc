@@ -1,9 +1,12 @@
 #include "engine/topics/topic_state.h"
 
 #include "base/error.h"
+#include "engine/storage/log_storage.h"
 #include "engine/storage/recovery.h"
 #include "fmt/format.h"
 #include "format/record.h"
+#include "journal/arena.h"
+#include "partition/segment_maintenance.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -44,7 +47,7 @@ TopicDescription TopicState::Describe() const {
   description.topic_id = partitions_.front()->name().identity.topic.ToBase64();
   for (int32_t number = 0; number < config.partitions; ++number) {
     const auto& partition = this->partition(number);
-    const CompactionReport report = partition->compaction_report();
+    const CompactionReport report = partition->maintenance().compaction_report();
     description.partitions.push_back(
         {partition->watermarks(),
          partition->bytes(),

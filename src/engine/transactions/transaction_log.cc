@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "engine/topics/replay.h"
 #include "engine/topics/topic_state.h"
+#include "partition/segment_maintenance.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -46,7 +47,8 @@ absl::Status TransactionLog::FindOpen(const LogMoment& now, Ids* ids) {
     for (const auto& partition : topic->partitions()) {
       if (partition->transactions().first_open() == PartitionTransactions::kNoneOpen) continue;
       const int32_t number = partition->name().identity.partition;
-      const int64_t age_ms = now.log_ms - partition->retention_view().newest_append_ms;
+      const int64_t age_ms =
+          now.log_ms - partition->maintenance().retention_view().newest_append_ms;
       for (const OpenTransaction& open : partition->transactions().ListOpen()) {
         const auto known = std::find_if(ids->begin(), ids->end(), [&open](const auto& entry) {
           return entry.second.producer().producer_id == open.producer_id;

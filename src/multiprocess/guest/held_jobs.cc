@@ -1,5 +1,6 @@
 #include "multiprocess/guest/held_jobs.h"
 
+#include "engine/queues/queues.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/status_macros.h"
 #include "multiprocess/protocol/claim_jobs.h"

@@ -9,6 +9,8 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "engine/append/write_batch_state.h"
+#include "engine/send/sender.h"
 #include "engine/topics/topic_state.h"
 #include "fmt/format.h"
 #include "io/directory_lock.h"

@@ -10,6 +10,7 @@
 #include "client/handle_access.h"
 #include "client/partition_offsets.h"
 #include "engine/call.h"
+#include "engine/local_mutations.h"
 #include "engine/topics/topic_state.h"
 #include "multiprocess/protocol/request_traits.h"
 #include "partition/append_wait.h"

@@ -4,6 +4,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/engine.h"
+#include "engine/queues/acknowledgements.h"
 #include "multiprocess/protocol/messages.h"
 #include "partition/receipt.h"
 

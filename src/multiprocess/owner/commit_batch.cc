@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "engine/local_mutations.h"
 #include "engine/topics/topic_state.h"
 #include "multiprocess/owner/admin_requests.h"
 
@@ -18,30 +19,34 @@ absl::Status NoRoomForReceipt() {
 
 // Validates the records again in the owner. The guest validated them against its own size limits
 // and a topic config that may be out of date.
-absl::StatusOr<std::shared_ptr<TopicState>> CommitBatch::Check(AppendRecords::Part* part) const {
+absl::StatusOr<std::shared_ptr<TopicState>> CommitBatch::Check(AppendRecords::Part* part,
+                                                               CallCheck* call) const {
   EVENTLOG_ASSIGN_OR_RETURN(auto topic, engine_->topics().Find(part->topic.name, part->topic.id));
   EVENTLOG_RETURN_IF_ERROR(CheckNotReserved(part->topic.name));
   EVENTLOG_RETURN_IF_ERROR(topic->FindPartition(part->partition).status());
   if (part->records.empty()) return absl::InvalidArgumentError("the append request has no records");
-  for (std::size_t i = 0; i < part->records.size(); ++i) {
-    ProducerRecord& record = part->records[i];
-    const bool is_named = std::exchange(record.partition, part->partition) != kAnyPartition;
-    const absl::Status refused = topic->Check(record);
-    if (!is_named) record.partition = kAnyPartition;  // matters to expected_version: see KeySearch
-    if (!refused.ok()) return WithFailedIndex(refused, i);
-  }
+  CallCheck with_part = *call;
+  EVENTLOG_RETURN_IF_ERROR(
+      with_part.Add(absl::MakeSpan(part->records), [&](ProducerRecord& record) {
+        const bool is_named = std::exchange(record.partition, part->partition) != kAnyPartition;
+        absl::Status valid = topic->Check(record);
+        if (!is_named)
+          record.partition = kAnyPartition;  // matters to expected_version: see KeySearch
+        return valid;
+      }));
+  *call = with_part;
   return topic;
 }
 
 // The guest may have read a change of the topic that this process has not applied yet. Waiting for
 // it means waiting for an fsync, so do it only if the result may differ.
-absl::StatusOr<std::shared_ptr<TopicState>> CommitBatch::CheckLatest(
-    AppendRecords::Part* part) const {
+absl::StatusOr<std::shared_ptr<TopicState>> CommitBatch::CheckLatest(AppendRecords::Part* part,
+                                                                     CallCheck* call) const {
   if (std::none_of(part->records.begin(), part->records.end(), HasExpectation)) {
-    if (auto topic = Check(part); topic.ok()) return topic;
+    if (auto topic = Check(part, call); topic.ok()) return topic;
   }
   engine_->topic_manager()->unpublished()->Await(part->topic.name);
-  return Check(part);
+  return Check(part, call);
 }
 
 bool CommitBatch::NeedsNoSync(const AppendRecords& request, const Engine& engine) {
@@ -56,17 +61,13 @@ void CommitBatch::Add(AppendRecords* request, const ReceiptPage& page, Respond r
   Appending appending = {std::make_shared<Receipt>(page), std::move(respond)};
   std::vector<absl::Status>& results = appending.response.parts;
   absl::InlinedVector<std::shared_ptr<TopicState>, 1> topics;
-  std::size_t bytes = 0;
+  CallCheck call(engine_->options().max_write_bytes, "the owner's max_write_bytes");
   for (AppendRecords::Part& part : request->parts) {
-    auto topic = CheckLatest(&part);
+    auto topic = CheckLatest(&part, &call);
     results.push_back(topic.status());
     if (topic.ok()) topics.push_back(*std::move(topic));
-    bytes += MaxEncodedBytes(part.records);
   }
   if (topics.size() < results.size()) return appending.respond(appending.response);
-  if (const int64_t most = engine_->options().max_write_bytes; static_cast<int64_t>(bytes) > most) {
-    return appending.respond({TooLarge("the call", bytes, "the owner's max_write_bytes", most)});
-  }
   const LogMoment now = {request->wall_ms, engine_->log_time().NowMs()};
   appending.parts.resize(topics.size());
   bool waits = false;
@@ -98,9 +99,7 @@ void CommitBatch::FinishAppends() {
   for (Appending& appending : appends_) {
     for (std::size_t i = 0; i < appending.parts.size(); ++i) {
       const std::optional<PendingAppend>& part = appending.parts[i];
-      if (!part.has_value() || part->partition->IsAcknowledged(part->appended)) continue;
-      appending.response.parts[i] =
-          part->appended.IsRolledBack() ? part->appended.rollback->why() : resolved;
+      if (part.has_value()) appending.response.parts[i] = part->Outcome(resolved);
     }
     appending.receipt.reset();  // the guest may now reuse its receipt page
     appending.respond(appending.response);

@@ -50,8 +50,10 @@ class CommitBatch {
     std::optional<BatchWrite> write = {};
   };
 
-  absl::StatusOr<std::shared_ptr<TopicState>> Check(AppendRecords::Part* part) const;
-  absl::StatusOr<std::shared_ptr<TopicState>> CheckLatest(AppendRecords::Part* part) const;
+  absl::StatusOr<std::shared_ptr<TopicState>> Check(AppendRecords::Part* part,
+                                                    CallCheck* call) const;
+  absl::StatusOr<std::shared_ptr<TopicState>> CheckLatest(AppendRecords::Part* part,
+                                                          CallCheck* call) const;
   absl::Status Prepare(const WriteElements& request, std::size_t room, Writing* writing) const;
   absl::Status AddElement(const WriteElements::Element& element, WriteBatchState* batch) const;
   void FinishWrites();

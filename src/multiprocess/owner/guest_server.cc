@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "engine/call.h"
+#include "journal/journal.h"
 #include "multiprocess/owner/admin_requests.h"
 #include "multiprocess/owner/commit_batch.h"
 #include "multiprocess/owner/descriptor_reserve.h"

@@ -15,6 +15,7 @@
 #include "base/mutex.h"
 #include "base/thread.h"
 #include "engine/engine.h"
+#include "engine/storage/log_storage.h"
 #include "io/poller.h"
 #include "multiprocess/owner/acceptor.h"
 #include "multiprocess/owner/commit_queue.h"

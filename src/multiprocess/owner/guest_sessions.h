@@ -14,6 +14,7 @@
 
 #include "absl/time/time.h"
 #include "engine/engine.h"
+#include "format/sync_proof.h"
 #include "io/presence.h"
 #include "multiprocess/owner/job_dispatcher.h"
 #include "multiprocess/owner/polled_channel.h"

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "engine/topics/open_topics.h"
+
 namespace eventlog::inline v1::internal::multiprocess {
 
 void JobDispatcher::Dispatch(absl::Duration now) {

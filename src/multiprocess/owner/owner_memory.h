@@ -7,8 +7,8 @@
 #include "absl/status/statusor.h"
 #include "base/change_table.h"
 #include "eventlog/status_macros.h"
+#include "format/sync_proof.h"
 #include "io/shared_memory.h"
-#include "journal/sync_proof.h"
 #include "multiprocess/protocol/shared_tables.h"
 
 namespace eventlog::inline v1::internal::multiprocess {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "engine/topics/topic_manager.h"
 #include "engine/topics/topic_state.h"
 #include "format/records_access.h"
 #include "multiprocess/protocol/claim_jobs.h"

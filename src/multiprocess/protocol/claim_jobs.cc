@@ -2,6 +2,7 @@
 
 #include "engine/topics/topic_state.h"
 #include "eventlog/status_macros.h"
+#include "group/share_groups.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 

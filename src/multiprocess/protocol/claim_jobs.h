@@ -5,6 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/engine.h"
+#include "group/share_groups.h"
 #include "multiprocess/protocol/messages.h"
 
 namespace eventlog::inline v1::internal::multiprocess {

@@ -24,6 +24,7 @@
 #include "base/event_queue.h"
 #include "base/uuid.h"
 #include "engine/keys/managed_condition.h"
+#include "engine/queues/job_outcomes.h"
 #include "engine/sharing.h"
 #include "eventlog/log.h"
 #include "group/memberships.h"

@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "base/change_table.h"
+#include "format/sync_proof.h"
 #include "io/shared_memory.h"
-#include "journal/sync_proof.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 

@@ -31,9 +31,7 @@ concept WireNumber = std::is_integral_v<T> || std::is_enum_v<T>;
 // argument-dependent lookup in this namespace.
 struct Wire {};
 template <typename T>
-concept WireStruct = requires(T& value) {
-  FieldsOf(Wire(), value);
-};
+concept WireStruct = requires(T& value) { FieldsOf(Wire(), value); };
 
 using StatusPayloads = std::vector<std::pair<std::string, std::string>>;
 

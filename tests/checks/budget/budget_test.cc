@@ -9,6 +9,7 @@
 #include "support/catch.h"
 #include "support/mappable_temp_dir.h"
 #include "support/paths.h"
+#include "support/skip.h"
 
 namespace eventlog::test {
 namespace {
@@ -51,10 +52,7 @@ void CheckBudget(const std::string& operation, int64_t few, int64_t many) {
   const double each = (InstructionsOf(operation, many) - InstructionsOf(operation, few)) /
                       static_cast<double>(many - few);
   const double budget = BudgetOf(operation);
-  if (!__builtin_cpu_supports("avx2")) {
-    WARN("the budgets assume a CPU with AVX2; on this one, " << operation << " takes " << each);
-    return;
-  }
+  if (!__builtin_cpu_supports("avx2")) return test::Skip("the budgets assume a CPU with AVX2");
   INFO(operation << " takes " << each << " instructions, the budget is " << budget);
   CHECK(each <= budget * kSlack);
   if (each < budget * 0.95)

@@ -12,7 +12,7 @@ endforeach()
 # Parses the headers with the tidy test's code.
 if(EVENTLOG_BUILD_KAFKA AND TARGET eventlog_sqlite AND TARGET eventlog_http_sinks
    AND TARGET eventlog_postgres AND TARGET eventlog_mysql AND TARGET eventlog_kafka_client)
-  eventlog_test(docs options_page.cc options_test.cc ../tidy/outline.cc ../tidy/source.cc)
+  eventlog_test(docs options_page.cc options_test.cc ../tidy/source.cc)
   target_link_libraries(docs_tests PRIVATE
     eventlog_replication eventlog::kafka eventlog_http_sinks eventlog_kafka_client eventlog_mysql
     eventlog_continuous_backup eventlog_event_store eventlog_postgres eventlog_sqlite

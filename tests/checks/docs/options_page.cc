@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "checks/tidy/outline.h"
 #include "checks/tidy/source.h"
 #include "support/log_files.h"
 #include "support/paths.h"
@@ -16,7 +15,6 @@
 namespace eventlog::test {
 namespace {
 
-using tidy::Item;
 using tidy::Trim;
 
 std::vector<std::string> CellsOf(std::string_view line) {
@@ -29,44 +27,24 @@ std::vector<std::string> CellsOf(std::string_view line) {
   return cells;
 }
 
-// A public header and its declarations.
-struct Header {
-  tidy::Split split;
-  std::string text;
-  std::vector<Item> items;
-};
-
-std::vector<Header> ReadHeaders() {
-  std::vector<Header> headers;
-  for (const tidy::SourceFile& file : tidy::ReadTree(SourcePath("include"))) {
-    Header& header = headers.emplace_back();
-    header.split = tidy::SplitSource(file.text);
-    header.text = file.text;
-    header.items = tidy::Outline(tidy::WithoutDirectives(header.split.code));
+// Returns the fields of the struct that begins at `lines[at]`. The headers are formatted, so a
+// field begins at the struct's indentation plus two.
+std::vector<OptionField> FieldsAt(const std::vector<std::string_view>& lines, std::size_t at) {
+  static const std::regex field(R"((.*) (\w+) = ([^;]*);.*)");
+  const std::size_t indent = lines[at].find_first_not_of(' ');
+  std::vector<OptionField> fields;
+  while (lines[++at].find_first_not_of(' ') != indent) {
+    const std::string_view first = Trim(lines[at]);
+    if (lines[at].find_first_not_of(' ') != indent + 2 || first.starts_with("//")) continue;
+    std::string text(first);
+    for (std::size_t next = at + 1; !text.contains(';'); ++next)
+      text += " " + std::string(Trim(lines[next]));
+    if (std::smatch parts; std::regex_match(text, parts, field)) {
+      fields.push_back(
+          {parts[1], parts[2], parts[3], tidy::CommentAbove(lines, static_cast<int>(at) + 1)});
+    }
   }
-  return headers;
-}
-
-// Returns the lines of an item in `text`, joined into one.
-std::string TextOf(const Item& item, std::string_view text) {
-  const std::vector<std::string_view> lines = tidy::Lines(text);
-  std::string joined;
-  for (int line = item.first_line; line <= item.last_line; ++line) {
-    joined += Trim(lines[static_cast<std::size_t>(line - 1)]);
-    joined += ' ';
-  }
-  return joined;
-}
-
-OptionField FieldOf(const Item& item, const std::string& header) {
-  const std::string text = TextOf(item, header);
-  const std::size_t equals = text.find(" = ");
-  EVENTLOG_ASSERT(equals != std::string::npos);
-  const std::size_t name = text.rfind(' ', equals - 1);
-  const std::size_t end = text.find(';', equals);
-  return {text.substr(0, name), text.substr(name + 1, equals - name - 1),
-          text.substr(equals + 3, end - equals - 3),
-          tidy::CommentAbove(tidy::Lines(header), item.first_line)};
+  return fields;
 }
 
 }  // namespace
@@ -104,30 +82,30 @@ OptionsPage ReadOptionsPage(const std::string& path) {
 }
 
 std::map<std::string, std::vector<OptionField>> ReadOptionFields() {
+  static const std::regex begin(R"( *struct (\w*(Options|Tuning)) \{)");
   std::map<std::string, std::vector<OptionField>> fields;
-  for (const Header& header : ReadHeaders()) {
-    for (const Item& item : header.items) {
-      if (!tidy::IsField(item)) continue;
-      const Item& scope = header.items[static_cast<std::size_t>(item.parent)];
-      const std::string name = tidy::NameOfScope(scope);
-      const bool is_options = name.ends_with("Options") || name.ends_with("Tuning");
-      if (scope.kind != Item::Kind::kType || !is_options) continue;
-      fields[name].push_back(FieldOf(item, header.text));
+  for (const tidy::SourceFile& header : tidy::ReadTree(SourcePath("include"))) {
+    const std::vector<std::string_view> lines = tidy::Lines(header.text);
+    for (std::size_t at = 0; at < lines.size(); ++at) {
+      const std::string line(lines[at]);
+      if (std::smatch name; std::regex_match(line, name, begin))
+        fields[name[1]] = FieldsAt(lines, at);
     }
   }
   return fields;
 }
 
 std::map<std::string, std::vector<std::string>> ReadEnumerators() {
-  static const std::regex enumerator(R"(\bk[A-Z]\w*)");
+  static const std::regex token(R"(enum class (\w+)[ :\w]*\{|\bk[A-Z]\w*|\})");
   std::map<std::string, std::vector<std::string>> enums;
-  for (const Header& header : ReadHeaders()) {
-    for (const Item& item : header.items) {
-      if (item.kind != Item::Kind::kType || !item.head.starts_with("enum class ")) continue;
-      const std::string text = TextOf(item, header.split.code);
-      std::vector<std::string>& names = enums[tidy::NameOfScope(item)];
-      for (std::sregex_iterator at(text.begin(), text.end(), enumerator), end; at != end; ++at) {
-        names.push_back(at->str());
+  for (const tidy::SourceFile& header : tidy::ReadTree(SourcePath("include"))) {
+    const std::string code = tidy::SplitSource(header.text).code;
+    std::vector<std::string>* names = nullptr;
+    for (std::sregex_iterator at(code.begin(), code.end(), token), end; at != end; ++at) {
+      if ((*at)[1].matched || at->str() == "}") {
+        names = (*at)[1].matched ? &enums[(*at)[1]] : nullptr;
+      } else if (names != nullptr) {
+        names->push_back(at->str());
       }
     }
   }

@@ -258,7 +258,7 @@ struct NumericOption {
 
 // `base` sets the other options that this one depends on.
 template <typename Struct, typename T>
-NumericOption MakeNumericOption(std::string option, T Struct::*field, Struct base = {}) {
+NumericOption MakeNumericOption(std::string option, T Struct::* field, Struct base = {}) {
   const auto with = [field](Struct options, double amount) {
     Set(amount, &(options.*field));
     return options;
@@ -469,8 +469,8 @@ TEST_CASE("documented defaults and limits of topic configs match the code", "[do
       words.replace(words.find(" or "), 4, ", ");
       CHECK(SplitWords(row.values) == SplitWords(words));
     } else if (config != "retain.for.groups") {
-      CheckLimits(ParseLimits(row.values), [&config = config](double amount) {
-        return UseConfig(config, ConfigNumber(amount));
+      CheckLimits(ParseLimits(row.values), [&name = config](double amount) {
+        return UseConfig(name, ConfigNumber(amount));
       });
     }
   }

@@ -3,7 +3,7 @@
 #   // compiles              // error: <regex>               // error (clang): <regex>
 # (A clang-only error is not tested with other compilers, which accept the program.)
 find_program(EVENTLOG_GCC g++)
-find_program(EVENTLOG_CLANG NAMES clang++-14 clang++)
+find_program(EVENTLOG_CLANG NAMES clang++-19 clang++)
 get_target_property(absl_includes absl::status INTERFACE_INCLUDE_DIRECTORIES)
 set(strict -std=c++20 -Wall -Wextra -Wpedantic -Wconversion -Wold-style-cast -Wshadow -Werror
     -Wno-cpp  # Debian's Abseil includes <ciso646>

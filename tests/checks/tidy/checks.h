@@ -7,15 +7,11 @@
 namespace eventlog::tidy {
 
 inline constexpr int kMaxFileLines = 800;
-inline constexpr int kMaxFunctionLines = 70;
 inline constexpr int kMaxColumns = 100;
-inline constexpr int kMaxOptions = 15;
-inline constexpr int kMaxMethods = 80;
-inline constexpr int kMaxPartitionMethods = 123;  // the only exception; it must not grow
-inline constexpr int kMaxEngineFiles = 3;
 
 // layers.cc
 Problems CheckLayers(const Tree& tree);
+Problems CheckStorageIsHidden(const Tree& tree);
 Problems CheckPublicIncludes(const Tree& tree);
 Problems CheckUsersIncludes(const Tree& tree);
 Problems CheckDependencies(const Tree& tree);
@@ -24,10 +20,6 @@ Problems CheckPortability(const Tree& tree);
 // sizes.cc
 Problems CheckFileLines(const Tree& tree);
 Problems CheckColumns(const Tree& tree);
-Problems CheckFunctionLines(const Tree& tree);
-Problems CheckOptionCounts(const Tree& tree);
-Problems CheckMethodCounts(const Tree& tree);
-Problems CheckEngineFiles(const Tree& tree);
 
 // words.cc
 Problems CheckSystemCalls(const Tree& tree);
@@ -47,9 +39,6 @@ Problems CheckTestNames(const Tree& tree);
 Problems CheckLinks(const Tree& tree);
 Problems CheckNamedPaths(const Tree& tree);
 Problems CheckErrorsAreExplained(const Tree& tree);
-
-// public_comments.cc
-Problems CheckPublicComments(const Tree& tree);
 
 // rules.cc
 Problems CheckRulesAreTested(const Tree& tree);

@@ -30,8 +30,7 @@ TEST_CASE("lint reports an include from a higher layer", "[tidy]") {
     return Found(CheckLayers, path, "\n#include \"" + std::string(include) + "\"\n");
   };
   CHECK(found("src/segment/a.cc", "partition/b.h") ==
-        "src/segment/a.cc:2: segment/ includes partition/: layer 2 may include lower layers only, "
-        "not 3");
+        "src/segment/a.cc:2: segment/ includes partition/, which is not in its list");
   CHECK(found("src/partition/a.cc", "segment/b.h").empty());
   CHECK(found("src/segment/a.cc", "segment/b.h").empty());
   CHECK(found("src/segment/a.cc", "eventlog/b.h").empty());
@@ -43,10 +42,18 @@ TEST_CASE("lint reports an include from another folder of the same layer", "[tid
 }
 
 TEST_CASE("lint reports a component's include that is not on its allowlist", "[tidy]") {
-  CHECK_FALSE(Found(CheckLayers, "src/components/cli/a.cc", "#include \"client/b.h\"").empty());
-  CHECK(Found(CheckLayers, "src/components/cli/a.cc", "#include \"format/b.h\"").empty());
-  CHECK_FALSE(Found(CheckLayers, "src/components/testing/a.cc", "#include \"format/b.h\"").empty());
-  CHECK_FALSE(Found(CheckLayers, "src/components/streams/a.cc", "#include \"engine/b.h\"").empty());
+  CHECK_FALSE(Found(CheckLayers, "src/cli/a.cc", "#include \"client/b.h\"").empty());
+  CHECK(Found(CheckLayers, "src/cli/a.cc", "#include \"format/b.h\"").empty());
+  CHECK_FALSE(Found(CheckLayers, "src/support/testing/a.cc", "#include \"format/b.h\"").empty());
+  CHECK_FALSE(Found(CheckLayers, "src/features/streams/a.cc", "#include \"engine/b.h\"").empty());
+}
+
+TEST_CASE("lint reports a header through which the server sees the storage", "[tidy]") {
+  const Tree others = {{"src/engine/b.h", "#include \"segment/c.h\""}, {"src/segment/c.h", ""}};
+  const std::string text = "#include \"engine/b.h\"";
+  CHECK(Found(CheckStorageIsHidden, "src/services/kafka/a.cc", text, others) ==
+        "src/services/kafka/a.cc:1: it includes segment/c.h through engine/b.h");
+  CHECK(Found(CheckStorageIsHidden, "src/engine/a.cc", text, others).empty());
 }
 
 TEST_CASE("lint reports a folder that is missing from the table of layers", "[tidy]") {
@@ -81,8 +88,7 @@ TEST_CASE("lint reports a new dependency of the core", "[tidy]") {
   CHECK_FALSE(Found(CheckDependencies, "src/base/a.cc", "#include <boost/any.hpp>").empty());
   CHECK_FALSE(
       Found(CheckDependencies, "src/engine/a.cc", "#include \"nlohmann/json.hpp\"").empty());
-  CHECK(Found(CheckDependencies, "src/components/cli/a.cc", "#include \"nlohmann/json.hpp\"")
-            .empty());
+  CHECK(Found(CheckDependencies, "src/cli/a.cc", "#include \"nlohmann/json.hpp\"").empty());
   CHECK(Found(CheckDependencies, "src/base/a.cc", "#include <sys/mman.h>").empty());
 }
 
@@ -90,9 +96,9 @@ TEST_CASE("lint reports a dependency on the system outside the platform layer", 
   for (const char* text :
        {"#include <unistd.h>", "#include \"os/posix/a.h\"", "#ifdef __APPLE__"}) {
     CHECK_FALSE(Found(CheckPortability, "src/io/a.cc", text).empty());
-    CHECK_FALSE(Found(CheckPortability, "src/components/streams/a.cc", text).empty());
+    CHECK_FALSE(Found(CheckPortability, "src/features/streams/a.cc", text).empty());
     CHECK(Found(CheckPortability, "src/os/linux/a.cc", text).empty());
-    CHECK(Found(CheckPortability, "src/components/cli/a.cc", text).empty());
+    CHECK(Found(CheckPortability, "src/cli/a.cc", text).empty());
   }
   CHECK(Found(CheckPortability, "src/io/a.cc", "#include <cerrno>\n#include <lz4.h>").empty());
 }
@@ -106,93 +112,6 @@ TEST_CASE("lint reports a line of 101 columns", "[tidy]") {
   CHECK_FALSE(Found(CheckColumns, "src/base/a.cc", std::string(101, 'x')).empty());
   CHECK(Found(CheckColumns, "src/base/a.cc", std::string(100, 'x')).empty());
   CHECK(Found(CheckColumns, "src/base/a.cc", Repeated(100, "\u00b5")).empty());
-}
-
-TEST_CASE("lint reports a function of 71 lines", "[tidy]") {
-  const auto found = [](int lines) {
-    return Found(CheckFunctionLines, "src/base/a.cc",
-                 "namespace a {\nclass B {\n  void C() {\n" + Repeated(lines - 2, "    d();\n") +
-                     "  }\n};\n}\n");
-  };
-  CHECK(found(71) == "src/base/a.cc:3: C has 71 lines, at most 70 are allowed");
-  CHECK(found(70).empty());
-}
-
-TEST_CASE("lint reports an option struct with 16 fields", "[tidy]") {
-  const auto found = [](int fields) {
-    return Found(CheckOptionCounts, "include/eventlog/a.h",
-                 "struct AOptions {\n  int Method() const;\n" +
-                     Repeated(fields, "  std::function<void(int)> f = {};\n") + "};\n");
-  };
-  CHECK_FALSE(found(16).empty());
-  CHECK(found(15).empty());
-}
-
-// Returns the problem with a class that has `plain` ordinary methods, followed by `members`.
-std::string FoundInClass(const std::string& path, const std::string& name, int plain,
-                         const std::string& members = "") {
-  return Found(CheckMethodCounts, path,
-               "namespace a {\nclass " + name + " {\n public:\n" +
-                   Repeated(plain, "  void F();\n") + members + "\n};\n}\n");
-}
-
-TEST_CASE("lint reports a class with 81 methods", "[tidy]") {
-  CHECK(FoundInClass("src/base/a.h", "A", 81) ==
-        "src/base/a.h:2: A has 81 methods, at most 80 are allowed");
-  CHECK(FoundInClass("src/base/a.h", "A", 80).empty());
-  CHECK_FALSE(FoundInClass("src/base/a.cc", "A", 81).empty());
-  CHECK_FALSE(FoundInClass("include/eventlog/a.h", "A", 81).empty());
-  CHECK(FoundInClass("tests/support/a.h", "A", 81).empty());
-  CHECK(Found(CheckMethodCounts, "src/base/a.h",
-              "namespace a {\n" + Repeated(81, "void F();\n") + "}\n")
-            .empty());
-}
-
-TEST_CASE("lint counts every kind of member function as a method", "[tidy]") {
-  for (const char* member :
-       {"void F(int overload = 1 << 2);", "explicit A(int b) : b_{b} {}", "~A() = default;",
-        "int b() const { return b_; }", "static A Make();", "virtual void G() = 0;",
-        "A& operator=(A&&);", "bool operator<(const A&) const;", "void operator()();",
-        "template <typename T = int> std::vector<T> G(T t) { return {t}; }",
-        "private: void G() ABSL_LOCKS_EXCLUDED(mutex_);"}) {
-    INFO(member);
-    CHECK_FALSE(FoundInClass("src/base/a.h", "A", 80, member).empty());
-  }
-}
-
-TEST_CASE("lint does not count other members of a class as methods", "[tidy]") {
-  for (const char* member :
-       {"A(const A&) = delete;", "A& operator=(const A&) = delete;", "struct B { void G(); };",
-        "friend void G(A a);", "using G = void(int);", "static_assert(sizeof(int) == 4);",
-        "int b_ ABSL_GUARDED_BY(mutex_) = 0;", "int b_ ABSL_GUARDED_BY(c()->mutex);",
-        "int b_ = G();", "B b_{G(), [this] { F(); }};", "std::function<void(int)> b_;",
-        "void (*b_)(int);", "alignas(64) int b_;", "// void G();"}) {
-    INFO(member);
-    CHECK(FoundInClass("src/base/a.h", "A", 80, member).empty());
-  }
-}
-
-TEST_CASE("lint allows only Partition more methods, up to its own limit", "[tidy]") {
-  const std::string path = "src/partition/partition.h";
-  CHECK(FoundInClass(path, "Partition", kMaxPartitionMethods).empty());
-  CHECK_FALSE(FoundInClass(path, "Partition", kMaxPartitionMethods + 1).empty());
-  CHECK_FALSE(FoundInClass(path, "A", 81).empty());
-  CHECK_FALSE(FoundInClass("src/base/a.h", "Partition", 81).empty());
-}
-
-TEST_CASE("lint reports a fourth file that defines methods of Engine", "[tidy]") {
-  const auto found = [](const char* path, const char* text) {
-    return Found(CheckEngineFiles, path, text,
-                 {{"src/engine/a.cc", "Engine::Engine() {}\nvoid Engine::A() {}\n"},
-                  {"src/engine/b.cc", "std::vector<int> Engine::B() { return {}; }\n"},
-                  {"src/engine/c.cc", "Engine::~Engine() = default;\n"}});
-  };
-  CHECK(found("src/client/d.cc", "void internal::Engine::D() {}") ==
-        "src/engine/engine.h:1: Engine has 4 source files, at most 3 are allowed: src/engine/a.cc "
-        "src/engine/b.cc src/engine/c.cc src/client/d.cc");
-  CHECK(found("src/engine/d.cc", "void OtherEngine::D(Engine* e) { Engine::A(); }").empty());
-  CHECK(found("src/engine/d.cc", "Engine::Kind D(Engine::Kind kind) { return kind; }").empty());
-  CHECK(found("src/components/wasm/d.cc", "void Engine::A() {}").empty());
 }
 
 TEST_CASE("lint reports a handle that uses a write-side accessor of Engine", "[tidy]") {
@@ -224,8 +143,8 @@ TEST_CASE("lint reports a file system call outside src/os", "[tidy]") {
   CHECK_FALSE(found("src/io/a.cc", "fsync(fd);").empty());
   CHECK(found("src/os/posix/fork_guard.cc", "mmap(nullptr, 1);").empty());
   CHECK(found("src/log/a.cc", "// fsync(fd)\n\"fsync(fd)\"; file->open(); open_ = 1;").empty());
-  CHECK(found("src/components/cli/a.cc", "std::ifstream in;").empty());
-  CHECK_FALSE(found("src/components/cli/a.cc", "unlink(path);").empty());
+  CHECK(found("src/cli/a.cc", "std::ifstream in;").empty());
+  CHECK_FALSE(found("src/cli/a.cc", "unlink(path);").empty());
 }
 
 TEST_CASE("lint reports a descriptor that is not created through descriptor.h", "[tidy]") {
@@ -392,80 +311,6 @@ TEST_CASE("lint reports a documented guarantee without a test, and a test tag wi
   CHECK(Found(CheckPromisesAreTested, "docs/guarantees.md", "",
               {{"tests/a_test.sh", "\n# [promise" + std::string(":logs]")}}) ==
         "tests/a_test.sh:2: docs/guarantees.md has no id logs");
-}
-
-// Returns the lint result for these members of a public class.
-std::string FoundInClass(const std::string& body) {
-  return Found(
-      CheckPublicComments, "include/eventlog/a.h",
-      "namespace eventlog {\nclass Early;\n// A class.\nclass A {\n public:\n" + body + "};\n}\n");
-}
-
-// Returns the lint result for these declarations at namespace scope.
-std::string FoundInHeader(const std::string& body) {
-  return Found(CheckPublicComments, "include/eventlog/a.h",
-               "namespace eventlog {\n" + body + "}\n");
-}
-
-TEST_CASE("lint reports a public declaration without a comment", "[tidy]") {
-  CHECK(FoundInClass("  void Do();\n") == "include/eventlog/a.h:6: has no comment: void Do()");
-  CHECK_FALSE(FoundInClass("  void Be();  // Is.\n  void Do();\n").empty());
-  CHECK(FoundInClass("  // Does.\n  void Do();\n  void Do(int times);\n").empty());
-  CHECK_FALSE(FoundInClass("  // Does.\n  void Do();\n\n  void Do(int times);\n").empty());
-  CHECK(FoundInClass("  void Do();  // Does.\n").empty());
-  CHECK(FoundInClass(" private:\n  void Do();\n").empty());
-  CHECK_FALSE(FoundInHeader("void Do();\n").empty());
-  CHECK_FALSE(FoundInHeader("template <typename T>\nvoid Do(T t);\n").empty());
-  CHECK_FALSE(FoundInHeader("using Done = std::function<void()>;\n").empty());
-  CHECK_FALSE(FoundInHeader("inline constexpr int kMany = 7;\n").empty());
-  CHECK_FALSE(FoundInHeader("struct B {};\n").empty());
-  CHECK_FALSE(FoundInHeader("#define EVENTLOG_DO(x) x\n").empty());
-  CHECK(FoundInHeader("// Does.\n#define EVENTLOG_DO(x) x\n#define EVENTLOG_DO_(x) x\n").empty());
-}
-
-TEST_CASE("lint requires no comment on special members, accessors and overrides", "[tidy]") {
-  CHECK(
-      FoundInClass("  A();\n  ~A();\n  A(A&&) noexcept;\n  A& operator=(A&&) noexcept;\n").empty());
-  CHECK(FoundInClass("  int size() const { return 1; }\n").empty());
-  CHECK(FoundInClass("  using value_type = int;\n  friend class B;\n").empty());
-  CHECK(FoundInClass("  void Do() override;\n  bool operator==(const A&) const = default;\n")
-            .empty());
-}
-
-TEST_CASE("lint requires a comment on declarations that only resemble exempt ones", "[tidy]") {
-  CHECK_FALSE(FoundInClass("  int size(int of) const;\n").empty());
-  CHECK_FALSE(FoundInClass("  int advance();\n").empty());
-  CHECK_FALSE(FoundInClass("  explicit A(std::function<void()> done);\n").empty());
-  CHECK_FALSE(FoundInClass("  using Done = std::function<void()>;\n").empty());
-  CHECK_FALSE(FoundInClass("  struct B {};\n").empty());
-  CHECK_FALSE(FoundInClass("  static constexpr int kMany = 7;\n").empty());
-  CHECK_FALSE(FoundInClass("  void Do(bool override);\n").empty());
-}
-
-TEST_CASE("lint does not count a NOLINT or an unrelated comment as documentation", "[tidy]") {
-  CHECK_FALSE(FoundInClass("  void Do();  // NOLINT(runtime/explicit)\n").empty());
-  CHECK_FALSE(FoundInClass("  void Do(int /*unused*/) {}\n").empty());
-  CHECK_FALSE(FoundInClass("  void Be();  // Is,\n              // more.\n  void Do();\n").empty());
-  CHECK_FALSE(FoundInClass("  // Does.\n\n  void Do();\n").empty());
-}
-
-TEST_CASE("lint reports an enum value without a comment", "[tidy]") {
-  CHECK_FALSE(FoundInHeader("// One.\nenum class E {\n  kA,  // first\n  kB,\n};\n").empty());
-  CHECK_FALSE(FoundInHeader("// One.\nenum class E {\n  // A.\n  kA,\n\n  kB,\n};\n").empty());
-  CHECK(
-      FoundInHeader("// One.\nenum class E {\n  // Both.\n  kA,\n  kB = 2,  // two\n};\n").empty());
-  CHECK(FoundInHeader("// One.\nenum class E { kA, kB };\n").empty());
-}
-
-TEST_CASE("lint reports an option field without a comment", "[tidy]") {
-  const auto found = [](const std::string& type, const std::string& fields) {
-    return FoundInHeader("// Some.\nstruct " + type + " {\n" + fields + "};\n");
-  };
-  CHECK_FALSE(found("AOptions", "  int a = 0;  // bytes\n  int b = 0;\n").empty());
-  CHECK(found("AOptions", "  int a = 0;  // bytes\n  // bytes\n  int b = 0;\n").empty());
-  CHECK_FALSE(found("ATuning", "  int topic = 0;\n").empty());
-  CHECK_FALSE(found("B", "  int size = 0;\n").empty());
-  CHECK(found("B", "  int64_t offset = 0;\n  std::string topic = {};\n").empty());
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 
@@ -7,75 +8,93 @@
 namespace eventlog::tidy {
 namespace {
 
-// A folder of src/ or src/components/ may include itself, public headers and folders of a lower
-// layer. If `only` is set, it is limited to those folders. Folders of the same layer never include
-// each other.
+// A folder of src/ may include itself, public headers, base/ and the folders that it lists, which
+// must precede it. The names omit features/, services/ and support/, as includes do.
 struct Layer {
   std::string_view folder;
-  int layer;
-  std::string_view only = "any";
+  std::string_view includes;
 };
 constexpr Layer kLayers[] = {
-    {"base", 0},
-    {"io", 1},
-    {"format", 1},
-    {"os/posix", 2, "base io"},
-    {"os/linux", 3, "base io os/posix"},
-    {"os/darwin", 3, "base io os/posix"},
-    {"os/windows", 2, "base io"},
-    {"os/fallback", 2, "base io"},
-    {"segment", 2},
-    {"journal", 2},
-    {"partition", 3},
-    {"catalog", 4},
-    {"group", 5},
-    {"inspect", 6, "base io format segment group"},
-    {"backup", 7},
-    {"engine", 8},
-    {"client", 9},
-    {"supervisor", 9, "base"},
-    {"multiprocess/protocol", 10},
-    {"multiprocess/guest", 11},
-    {"multiprocess/owner", 11},
-    {"multiprocess", 12},
-    // src/components/
-    {"replication", 10},
-    {"testing", 10, "base io"},
-    {"curl", 9, ""},
-    {"coordination", 10, "base curl"},
-    {"connect", 10, "base format catalog group engine client supervisor"},
-    {"connect/postgres", 11, "base io connect text"},
-    {"connect/mysql", 11, "base io format group text"},
-    {"connect/sqlite", 11, "base io os/posix connect text"},
-    {"connect/http", 11, "base curl format io text"},
-    {"streams", 10, "base supervisor"},
-    {"event_store", 10, "base supervisor"},
-    {"continuous_backup", 10, "base io format segment partition catalog group inspect backup"},
-    {"continuous_backup/encryption", 11, "base io continuous_backup"},
-    {"kafka_client", 11, "base io format catalog group engine client connect"},
-    {"pipeline", 11, ""},
-    {"connect/mqtt", 12, "base io net"},
-    {"net", 10, "base io os/posix"},
-    {"text", 10, "base"},
-    {"kafka/protocol", 11},
-    {"kafka/request", 12},
-    {"kafka/security", 13},
-    {"kafka/transactions", 13},
-    {"kafka/topics", 14},
-    {"kafka/groups", 15},
-    {"kafka/http", 15},
-    {"kafka/console", 16},
-    {"kafka/registry", 16},
-    {"kafka/control", 17},
-    {"kafka/fixtures", 17},
-    {"kafka", 18},
-    {"wasm", 19,
-     "base io engine net kafka/console kafka/http kafka/request kafka/security kafka/topics"},
-    {"cli/mirror", 19, "base cli text"},
-    {"cli", 18,
-     "base io format backup group inspect catalog multiprocess net text pipeline kafka/console "
-     "kafka/topics event_store"},
+    // The core
+    {"base", ""},
+    {"io", ""},
+    {"format", ""},
+    {"os/posix", "io"},
+    {"os/linux", "io os/posix"},
+    {"os/darwin", "io os/posix"},
+    {"os/windows", "io"},
+    {"os/fallback", "io"},
+    {"segment", "io format"},
+    {"journal", "io format"},
+    {"partition", "io format segment journal"},
+    {"catalog", "io format"},
+    {"group", "format partition catalog"},
+    {"inspect", "io format segment group"},
+    {"backup", "io format segment journal partition catalog group inspect"},
+    {"engine", "io format segment journal partition catalog group inspect backup"},
+    {"client", "io format partition group backup engine"},
+    {"supervisor", ""},
+    {"multiprocess/protocol", "io format partition group engine"},
+    {"multiprocess/guest", "io format partition group engine multiprocess/protocol"},
+    {"multiprocess/owner", "io format journal partition engine client multiprocess/protocol"},
+    {"multiprocess",
+     "io format engine client multiprocess/protocol multiprocess/guest multiprocess/owner"},
+    // support/
+    {"curl", ""},
+    {"net", "io os/posix"},
+    {"testing", ""},
+    {"text", ""},
+    // features/
+    {"event_store", "supervisor"},
+    {"streams", "supervisor"},
+    {"connect", "catalog group engine client supervisor"},
+    {"connect/http", "io format curl text"},
+    {"connect/mqtt", "io net"},
+    {"connect/mysql", "io format group text"},
+    {"connect/postgres", "io text connect"},
+    {"connect/sqlite", "io os/posix text connect"},
+    {"pipeline", ""},
+    // services/
+    {"coordination", "curl"},
+    {"replication", "format partition backup engine client"},
+    {"continuous_backup", "io format segment partition catalog group inspect backup"},
+    {"continuous_backup/encryption", "io continuous_backup"},
+    {"kafka_client", "io format segment partition catalog group engine client connect"},
+    {"kafka/protocol", "format net"},
+    {"kafka/request", "format catalog group engine net kafka/protocol"},
+    {"kafka/security", "format engine net kafka/protocol kafka/request"},
+    {"kafka/transactions", "format partition engine kafka/protocol kafka/request"},
+    {"kafka/topics",
+     "format partition catalog engine client net kafka/protocol kafka/request kafka/transactions"},
+    {"kafka/groups",
+     "format partition catalog group engine client net kafka/protocol kafka/request kafka/security "
+     "kafka/transactions kafka/topics"},
+    {"kafka/http", "engine net text kafka/security kafka/topics"},
+    {"kafka/console",
+     "format partition group engine client net text kafka/security kafka/topics kafka/http"},
+    {"kafka",
+     "io catalog engine client net kafka/protocol kafka/request kafka/security kafka/transactions "
+     "kafka/topics kafka/groups kafka/http kafka/console"},
+    // The test broker and the CLI
+    {"test_broker/clients", "format catalog engine kafka/protocol kafka/request kafka"},
+    {"test_broker/registry", "net text kafka/security kafka/http"},
+    {"test_broker/fixtures",
+     "catalog engine net text kafka/protocol kafka/topics kafka/http test_broker/clients "
+     "test_broker/registry"},
+    {"test_broker/control",
+     "catalog engine net text kafka/request kafka/topics kafka/groups kafka/http "
+     "test_broker/clients test_broker/registry"},
+    {"test_broker",
+     "client kafka/topics kafka test_broker/clients test_broker/registry test_broker/fixtures "
+     "test_broker/control"},
+    {"test_broker/wasm",
+     "io engine net kafka/security kafka/topics kafka/http kafka/console test_broker/clients"},
+    {"cli",
+     "io format catalog group inspect backup multiprocess net text event_store pipeline "
+     "kafka/topics kafka/console"},
+    {"cli/mirror", "text cli"},
 };
+constexpr std::string_view kGroups[] = {"src/features/", "src/services/", "src/support/"};
 
 constexpr std::string_view kCoreDependencies[] = {"absl",  "fmt",        "xxhash.h",
                                                   "lz4.h", "lz4frame.h", "lz4hc.h"};
@@ -121,15 +140,22 @@ std::vector<Include> Includes(const SourceFile& file) {
   return includes;
 }
 
-// Returns "kafka/topics" for "src/components/kafka/topics/records.cc". Empty outside source
-// folders.
-std::string_view SourceFolderOf(std::string_view path) {
-  for (const std::string_view parent : {"src/components/", "src/"}) {
-    if (!path.starts_with(parent)) continue;
-    path.remove_prefix(parent.size());
-    return path.find('/') == std::string_view::npos ? std::string_view() : DirectoryOf(path);
+// Returns the path by which a file of src/ is included.
+std::string_view IncludedAs(std::string_view path) {
+  for (const std::string_view group : kGroups) {
+    if (path.starts_with(group)) return path.substr(group.size());
   }
-  return {};
+  return path.starts_with("src/") ? path.substr(4) : "";
+}
+
+// Returns "kafka/topics" for "src/services/kafka/topics/records.cc". Empty outside source folders.
+std::string_view SourceFolderOf(std::string_view path) {
+  return IncludedAs(path).contains('/') ? DirectoryOf(IncludedAs(path)) : "";
+}
+
+bool IsCore(std::string_view path) {
+  const Layer* const layer = FindLayer(SourceFolderOf(path));
+  return layer != nullptr && layer <= FindLayer("multiprocess");
 }
 
 // Returns whether the space-separated list contains the folder.
@@ -142,13 +168,22 @@ bool Lists(std::string_view folders, std::string_view folder) {
 std::optional<std::string> Violation(const Layer& from, const Layer& to) {
   if (from.folder == to.folder) return std::nullopt;
   const std::string both = std::string(from.folder) + "/ includes " + std::string(to.folder) + "/";
-  if (from.only != "any" && !Lists(from.only, to.folder)) {
-    return both + ": it may include " +
-           (from.only.empty() ? "public headers only" : std::string(from.only) + " only");
+  if (to.folder != "base" && !Lists(from.includes, to.folder))
+    return both + ", which is not in its list";
+  return &to < &from ? std::nullopt : std::optional(both + ", which comes later in the table");
+}
+
+// Returns a header of the storage that `path` is or includes, or "". Skips the `visited` ones.
+std::string_view StorageBehind(std::string_view path,
+                               const std::map<std::string_view, std::vector<Include>>& headers,
+                               std::set<std::string_view>* visited) {
+  if (path.starts_with("segment/") || path.starts_with("journal/")) return path;
+  if (!headers.contains(path) || !visited->insert(path).second) return "";
+  for (const Include& include : headers.at(path)) {
+    const std::string_view found = StorageBehind(include.path, headers, visited);
+    if (!found.empty()) return found;
   }
-  if (to.layer < from.layer) return std::nullopt;
-  return both + ": layer " + std::to_string(from.layer) + " may include lower layers only, not " +
-         std::to_string(to.layer);
+  return "";
 }
 
 }  // namespace
@@ -169,6 +204,29 @@ Problems CheckLayers(const Tree& tree) {
       if (to == nullptr) continue;
       const auto violation = Violation(*from, *to);
       if (violation) problems.push_back(Problem(file.path, include.line, *violation));
+    }
+  }
+  return problems;
+}
+
+Problems CheckStorageIsHidden(const Tree& tree) {
+  std::map<std::string_view, std::vector<Include>> headers;
+  for (const SourceFile& file : tree) {
+    if (file.path.ends_with(".h")) headers[IncludedAs(file.path)] = Includes(file);
+  }
+  Problems problems;
+  std::set<std::string_view> visited;
+  for (const SourceFile& file : tree) {
+    const bool is_above =
+        file.path.starts_with("src/services/kafka/") || file.path.starts_with("src/test_broker/") ||
+        file.path.starts_with("src/cli/") || file.path.starts_with("src/features/");
+    if (!is_above || !IsCode(file.path)) continue;
+    for (const Include& include : Includes(file)) {
+      const std::string storage(StorageBehind(include.path, headers, &visited));
+      if (storage.empty()) continue;
+      problems.push_back(
+          Problem(file.path, include.line,
+                  "it includes " + storage + " through " + std::string(include.path)));
     }
   }
   return problems;
@@ -213,9 +271,7 @@ Problems CheckDependencies(const Tree& tree) {
   Problems problems;
   static const std::set<std::string_view> system_folders = {"sys", "linux"};
   for (const SourceFile& file : tree) {
-    // Components have their own dependencies. The core may use only kCoreDependencies.
-    const bool is_core = file.path.starts_with("src/") && !file.path.starts_with("src/components/");
-    if (!IsCode(file.path) || !is_core) continue;
+    if (!IsCode(file.path) || !IsCore(file.path)) continue;
     for (const Include& include : Includes(file)) {
       const bool of_tree =
           include.first == "eventlog" || FindLayer(DirectoryOf(include.path)) != nullptr;
@@ -240,10 +296,8 @@ Problems CheckPortability(const Tree& tree) {
                                                 "__GLIBC__", "_WIN32",   "_WIN64"};
   Problems problems;
   for (const SourceFile& file : tree) {
-    const bool is_portable =
-        file.path.starts_with("src/components/")
-            ? Contains(kComponents, SourceFolderOf(file.path))
-            : file.path.starts_with("include/") || file.path.starts_with("src/");
+    const bool is_portable = file.path.starts_with("include/") || IsCore(file.path) ||
+                             Contains(kComponents, SourceFolderOf(file.path));
     if (!IsCode(file.path) || !is_portable || file.path.starts_with("src/os/")) continue;
     const auto report = [&](int line, std::string_view what) {
       problems.push_back(Problem(file.path, line, std::string(what) + " belongs in src/os/"));

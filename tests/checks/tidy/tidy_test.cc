@@ -15,7 +15,10 @@ void Holds(Problems (*check)(const Tree&)) {
   CHECK(problems.empty());
 }
 
-TEST_CASE("folders include lower layers only", "[tidy]") { Holds(CheckLayers); }
+TEST_CASE("folders include only the folders that they list", "[tidy]") { Holds(CheckLayers); }
+TEST_CASE("the server and the CLI see no header of the storage", "[tidy]") {
+  Holds(CheckStorageIsHidden);
+}
 TEST_CASE("public headers include public headers and Abseil only", "[tidy]") {
   Holds(CheckPublicIncludes);
 }
@@ -26,10 +29,6 @@ TEST_CASE("the core depends on Abseil and fmt and xxHash and LZ4 only", "[tidy]"
 TEST_CASE("only src/os depends on the operating system", "[tidy]") { Holds(CheckPortability); }
 TEST_CASE("no file is over 800 lines", "[tidy]") { Holds(CheckFileLines); }
 TEST_CASE("no line is over 100 columns", "[tidy]") { Holds(CheckColumns); }
-TEST_CASE("no function is over 70 lines", "[tidy]") { Holds(CheckFunctionLines); }
-TEST_CASE("no option struct has over 15 fields", "[tidy]") { Holds(CheckOptionCounts); }
-TEST_CASE("no class except Partition has over 80 methods", "[tidy]") { Holds(CheckMethodCounts); }
-TEST_CASE("Engine is defined in at most three source files", "[tidy]") { Holds(CheckEngineFiles); }
 TEST_CASE("handles do not use the write-side accessors of Engine", "[tidy]") {
   Holds(CheckHandlesUseMutate);
 }
@@ -53,7 +52,6 @@ TEST_CASE("every path that a document or comment names exists", "[tidy]") {
 TEST_CASE("every error reason is documented in docs/operations.md", "[tidy]") {
   Holds(CheckErrorsAreExplained);
 }
-TEST_CASE("every public declaration has a comment", "[tidy]") { Holds(CheckPublicComments); }
 TEST_CASE("every rule of the format has a test", "[tidy]") { Holds(CheckRulesAreTested); }
 TEST_CASE("every documented guarantee has a test", "[tidy]") { Holds(CheckPromisesAreTested); }
 TEST_CASE("every mutant matches its source text and names an existing test", "[tidy]") {

@@ -97,7 +97,7 @@ Problems CheckSystemCalls(const Tree& tree) {
     if (!IsSource(file) || file.path.starts_with("src/os/")) continue;
     const std::string code = WithoutDirectives(SplitSource(file.text).code);
     FindCalls(file, code, kFileCalls, kWhy, &problems);
-    if (file.path.starts_with("src/components/cli/")) continue;
+    if (file.path.starts_with("src/cli/")) continue;
     FindCalls(file, code, kLibraryCalls, kWhy, &problems);
     FindWords(file, code, kLibraryWords, kWhy, &problems);
   }
@@ -110,7 +110,7 @@ Problems CheckDescriptors(const Tree& tree) {
   Problems problems;
   for (const SourceFile& file : tree) {
     const bool excepted = file.path == "src/os/posix/descriptor.cc" ||
-                          file.path.starts_with("src/components/cli/") ||
+                          file.path.starts_with("src/cli/") ||
                           file.path.starts_with("src/os/windows/");
     if (!IsSource(file) || excepted) continue;
     std::string code = WithoutDirectives(SplitSource(file.text).code);

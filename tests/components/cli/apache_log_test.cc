@@ -8,6 +8,7 @@
 #include "components/cli/tool.h"
 #include "support/catch.h"
 #include "support/paths.h"
+#include "support/skip.h"
 
 namespace eventlog::test {
 namespace {
@@ -44,10 +45,7 @@ TEST_CASE("the test's reference murmur2 matches Kafka's test vectors", "[cli]") 
 
 TEST_CASE("an access log round-trips completely and in order per client address", "[cli]") {
   const std::string file = SourcePath("../shared/data/apache_access.log");
-  if (!std::filesystem::exists(file)) {
-    WARN("skipped: missing file " << file);
-    return;
-  }
+  if (!std::filesystem::exists(file)) return test::Skip("missing " + file);
   std::vector<std::string> lines = LinesOf(ReadFileText(file));
   lines.resize(std::min<std::size_t>(lines.size(), 10000));
   std::string input;
@@ -85,10 +83,7 @@ TEST_CASE("an access log round-trips completely and in order per client address"
 
 TEST_CASE("compacting an access log keeps the last line of each client", "[cli]") {
   const std::string file = SourcePath("../shared/data/apache_access.log");
-  if (!std::filesystem::exists(file)) {
-    WARN("skipped: missing file " << file);
-    return;
-  }
+  if (!std::filesystem::exists(file)) return test::Skip("missing " + file);
   const TempDir directory;
   const std::string log = directory / "log";
   const Arguments produce = {"produce", log, "access", "--key-delimiter", " "};

@@ -12,6 +12,7 @@
 #include "inspect/stored_file.h"
 #include "inspect/stored_log.h"
 #include "inspect/verifier.h"
+#include "segment/list_segments.h"
 #include "support/catch.h"
 
 namespace eventlog::test {
@@ -86,7 +87,7 @@ std::string Describe(const inspect::VerifyReport& report) {
 }
 
 int64_t HighestSegment(const std::string& log) {
-  const auto bases = inspect::ListSegments(FileSystem::Posix(), log + "/segments/1-0");
+  const auto bases = internal::ListSegments(FileSystem::Posix(), log + "/segments/1-0");
   return bases.ok() && !bases->empty() ? bases->back().base_offset : 0;
 }
 
@@ -228,7 +229,7 @@ TEST_CASE("verify detects corruption while another process has the log open", "[
   REQUIRE(topic.ok());
   for (int i = 0; i < 300; ++i) REQUIRE(topic->Append({.value = std::string(1000, 'v')}).ok());
   REQUIRE(topic->DeleteRecords(0, 1).ok());  // makes a checkpoint
-  const auto bases = inspect::ListSegments(FileSystem::Posix(), path + "/segments/1-0");
+  const auto bases = internal::ListSegments(FileSystem::Posix(), path + "/segments/1-0");
   REQUIRE(bases->size() > 3);
   const std::string second = internal::SegmentPath(path + "/segments/1-0", (*bases)[1]);
   const std::string good = ReadFileText(second);

@@ -12,6 +12,7 @@
 #include "eventlog/eventlog.h"
 #include "support/catch.h"
 #include "support/child_process.h"
+#include "support/skip.h"
 
 namespace eventlog::test {
 namespace {
@@ -129,10 +130,8 @@ TEST_CASE("a log on a network file system can be read but not opened for writing
   REQUIRE(log->OpenTopic("t")->Append({.value = "v"}).ok());
   REQUIRE(log->Close().ok());
   const std::string bind = "bindfs -o subtype=sshfs '" + directory / "files" + "' '" + mount + "'";
-  if (system((bind + " 2>/dev/null").c_str()) != 0) {
-    WARN("skipped: " << bind << " requires bindfs and permission to mount");
-    return;
-  }
+  if (system((bind + " 2>/dev/null").c_str()) != 0)
+    return test::Skip("cannot mount with the optional server bindfs");
   const absl::Status refused = Log::Open({.directory = mount + "/log"}).status();
   const ToolResult read = RunTool({"consume", mount + "/log", "t"});
   CHECK(system(("fusermount3 -u '" + mount + "' || umount '" + mount + "'").c_str()) == 0);

@@ -11,6 +11,7 @@
 #include "support/catch.h"
 #include "support/child_report.h"
 #include "support/deny_system_call.h"
+#include "support/skip.h"
 #include "support/worlds.h"
 
 namespace eventlog::test {
@@ -124,10 +125,7 @@ TEST_CASE("a command that cannot join the owner reports the cause", "[cli]") {
 }
 
 TEST_CASE("root cannot create a log in the directory of another user", "[cli]") {
-  if (geteuid() != 0) {
-    WARN("skipped: switching users requires root");
-    return;
-  }
+  if (geteuid() != 0) return test::Skip("needs root");
   const TempDir directory;
   const std::string path = directory / "log";
   REQUIRE(mkdir(path.c_str(), 0700) == 0);

@@ -4,6 +4,7 @@
 #include "client/handle_access.h"
 #include "components/cli/tool.h"
 #include "engine/engine.h"
+#include "engine/topics/topic_manager.h"
 #include "format/transactions.h"
 #include "support/catch.h"
 

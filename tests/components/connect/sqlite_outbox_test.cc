@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "components/replication/machines.h"
+#include "connect/sqlite/commit_watch.h"
 #include "connect/sqlite/write_lock.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/health.h"
@@ -457,7 +458,20 @@ TEST_CASE("SqliteOutbox::Open rejects unsuitable databases and options") {
   CHECK(ReasonOf(open({.database = world.path})) == ErrorReason::kGroupActive);
 }
 
-TEST_CASE("a standby SQLite outbox appends, wakes the relay, deletes rows and takes over") {
+TEST_CASE("a commit by another connection wakes the relay's watch of the database") {
+  World world;
+  world.host.Do("PRAGMA journal_mode=WAL");
+  world.host.Do("CREATE TABLE before_the_watch (a)");
+  sqlite::CommitWatch watch(*internal::EventFd::Create());
+  watch.Watch(world.path + "-wal");
+  REQUIRE(watch.is_watching());
+  // Each call doubles the interval after which Wait returns by itself, until it never does.
+  for (int i = 0; i < 100; ++i) watch.Wait(absl::ZeroDuration());
+  world.host.Do("CREATE TABLE after_it (a)");
+  CHECK(watch.Wait(absl::InfiniteDuration()));
+}
+
+TEST_CASE("a standby SQLite outbox appends, deletes rows and takes over") {
   World world;
   const SqliteOutboxOptions options = {
       .database = world.path, .poll_interval = absl::Minutes(1), .standby = true, .add_id = true};
@@ -470,7 +484,8 @@ TEST_CASE("a standby SQLite outbox appends, wakes the relay, deletes rows and ta
     if (id == "4") active = SqliteOutbox();
     REQUIRE(standby.Append(world.host.get(), "t", {.value = id}).ok());
     ConsumerRecords records;
-    while (records.empty()) REQUIRE(consumer.Poll(absl::Seconds(30), &records).ok());
+    REQUIRE(consumer.Poll(absl::Seconds(30), &records).ok());
+    REQUIRE(records.size() == 1);
     CHECK(records[0].headers().Last("id") ==
           world.host.Get("SELECT id || '-' || lower(hex(token)) FROM eventlog_outbox"));
     if (id != "4") REQUIRE(active.connector().CatchUp(absl::Seconds(30)).ok());

@@ -163,8 +163,7 @@ TEST_CASE("the ZooKeeper coordinator supports compare-and-set, ACLs and a server
   const TempDir directory;
   const std::string port = std::to_string(FreePort());
   const std::string config = directory / "zoo.cfg";
-  std::ofstream(config) << "tickTime=500\ndataDir=" << directory / "data"
-                        << "\nclientPort=" << port
+  std::ofstream(config) << "tickTime=500\ndataDir=" << directory / "data" << "\nclientPort=" << port
                         << "\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n";
   Server zookeeper({EVENTLOG_JAVA, "-cp", EVENTLOG_ZOOKEEPER_JAR,
                     "org.apache.zookeeper.server.ZooKeeperServerMain", config});

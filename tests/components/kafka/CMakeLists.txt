@@ -10,8 +10,8 @@ eventlog_test(kafka
   metrics_test.cc schema_test.cc security_test.cc serve_command_test.cc server_test.cc share_test.cc
   test_broker_test.cc topic_requests_test.cc transaction_crash_test.cc transactions_test.cc
   transaction_readers_test.cc bounds_test.cc local_users_test.cc
-  group_restart_test.cc group_waits_test.cc produce_test.cc wire_test.cc authorization_test.cc sample_request.cc
-  random_client.cc random_requests_test.cc)
+  group_restart_test.cc group_waits_test.cc produce_test.cc wire_test.cc authorization_test.cc
+  sample_request.cc random_client.cc random_requests_test.cc)
 add_dependencies(kafka_tests eventlog_tool)
 target_link_libraries(kafka_tests PRIVATE
   eventlog_lab eventlog::kafka eventlog_connect ZLIB::ZLIB snappy zstd)
@@ -60,7 +60,7 @@ add_test(NAME "kafka: Apache Kafka passes the as-kafka tests"
     $<TARGET_FILE:kafka_tests> ${CMAKE_CURRENT_BINARY_DIR}/apache_kafka)
 set_tests_properties("kafka: Apache Kafka passes the as-kafka tests"
   PROPERTIES LABELS kafka TIMEOUT 300 SKIP_RETURN_CODE 77)
-# One round, with a restart. `./dev systems differential` runs 2,000 histories.
+# One round, with a restart. `./dev check differential` runs 2,000 histories.
 find_program(PYTHON3 python3)
 if(PYTHON3)
   add_test(NAME "kafka: random histories agree with Apache Kafka"

@@ -4,7 +4,7 @@
 set -eu
 if [ $# -eq 2 ]; then
   unshare -rnm true 2>/dev/null && command -v ip >/dev/null ||
-    { echo "skipped: cannot create a network namespace" && exit 77; }
+    { echo "skipped: cannot create a network namespace" && exit $((${EVENTLOG_NO_SKIPS:-0} ? 1 : 77)); }
   exec timeout 50 unshare -rnm "$0" "$1" "$2" inside
 fi
 eventlog=$1

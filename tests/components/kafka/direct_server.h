@@ -10,6 +10,7 @@
 #include "eventlog/log.h"
 #include "kafka/request_handler.h"
 #include "support/catch.h"
+#include "test_broker/clients/interceptor.h"
 
 namespace eventlog::kafka {
 
@@ -23,7 +24,8 @@ class DirectServer {
     REQUIRE(brokers_.AddListener("").ok());
     brokers_.Add(0, kPort);
     handler_.emplace(internal::HandleAccess::State(log), &loop_, *internal::EventFd::Create(),
-                     KafkaServerOptions(), &brokers_, faults);
+                     KafkaServerOptions(), &brokers_,
+                     faults == nullptr ? nullptr : Interceptor::Hooks(faults, &interceptor_));
     REQUIRE(handler_->Secure(security).ok());
     REQUIRE(loop_.Start().ok());
   }
@@ -83,12 +85,14 @@ class DirectServer {
   void Do(const Task& task) {
     loop_.Do([&] { task(*handler_); });
   }
+  Interceptor* interceptor() const { return interceptor_; }  // null without faults
 
  private:
   static constexpr uint16_t kPort = 9092;
 
   net::Loop loop_;
   Brokers brokers_;
+  Interceptor* interceptor_ = nullptr;
   std::optional<RequestHandler> handler_;
   uint64_t connections_ = 0;
 };

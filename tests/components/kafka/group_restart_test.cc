@@ -44,6 +44,13 @@ class Restarts {
     Open();
   }
 
+  void RestoreBackup() {
+    REQUIRE(log.Backup("/backup").ok());
+    REQUIRE(log.Close().ok());
+    REQUIRE(Log::Restore("/backup", "/restored", disk_.get()).ok());
+    log = *Log::Open({.directory = "/restored", .file_system = disk_.get()});
+  }
+
   ErrorCode Heartbeat() {
     if (is_classic_) {
       return client_->Call<HeartbeatResponse>(HeartbeatRequest{"g", epoch, id_}, 4).error_code;
@@ -105,7 +112,8 @@ class Restarts {
 
 }  // namespace
 
-TEST_CASE("a Kafka consumer keeps its partitions through restarts and power loss", "[kafka]") {
+TEST_CASE("a Kafka consumer keeps its partitions through restarts and power loss",
+          "[kafka][not-leader]") {
   Restarts test(/*is_classic=*/GENERATE(true, false));
   for (int restart = 0; restart < 3; ++restart) {
     test.LosePower();
@@ -131,6 +139,7 @@ TEST_CASE("a Kafka consumer joins again if its group was used while no server ra
   const std::vector<TopicPartitionOffset> offsets = {{"t", 1, 0}};
   std::optional<Consumer> native;
   SECTION("its offsets were altered") { REQUIRE(test.log.AlterOffsets("g", offsets).ok()); }
+  SECTION("the log was restored") { test.RestoreBackup(); }
   SECTION("it was deleted") { REQUIRE(test.log.DeleteGroup("g").ok()); }
   SECTION("an atomic write committed") {
     WriteBatch batch;

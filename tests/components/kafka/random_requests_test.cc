@@ -95,17 +95,17 @@ class RandomSession {
 
   // Sends requests while the consumers are drained, and then resets the broker.
   void Reset() {
-    server.Do([](RequestHandler& handler) {
-      handler.drain()->Begin(
+    server.Do([this](RequestHandler&) {
+      server.interceptor()->drain()->Begin(
           {{.group = "x", .member_id = "other", .connection = 0}, {.group = "y", .connection = 1}});
     });
     is_draining_ = true;
     Run(20);
     is_draining_ = false;
-    server.Do([this](RequestHandler& handler) {
+    server.Do([this](RequestHandler&) {
       const internal::Call call(internal::HandleAccess::State(log).get());
-      handler.Reset();
-      handler.drain()->End();
+      server.interceptor()->Reset();
+      server.interceptor()->drain()->End();
     });
     pending_.clear();  // a reset closes their connections
   }
@@ -159,7 +159,10 @@ class RandomSession {
   }
   void Advance(absl::Duration time) {
     clock.Advance(time);
-    server.Do([](auto& handler) { handler.Expire(); });
+    server.Do([this](RequestHandler& handler) {
+      if (server.interceptor() != nullptr) return server.interceptor()->Expire();
+      if (const internal::Call call(handler.engine().get()); call.status().ok()) handler.Expire();
+    });
   }
   void Restrict() {
     CreateAclsRequest request;

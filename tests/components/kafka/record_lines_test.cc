@@ -15,10 +15,10 @@
 #include "client/handle_access.h"
 #include "components/kafka/ask.h"
 #include "eventlog/testing/test_broker.h"
-#include "kafka/fixtures/avro_datum.h"
-#include "kafka/fixtures/fixture_loader.h"
 #include "support/catch.h"
 #include "support/environment.h"
+#include "test_broker/fixtures/avro_datum.h"
+#include "test_broker/fixtures/fixture_loader.h"
 #include "text/hex.h"
 
 namespace eventlog::kafka {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "client/handle_access.h"
+#include "engine/offsets/offset_records.h"
 #include "eventlog/log.h"
 #include "support/catch.h"
 #include "support/temp_dir.h"

@@ -591,7 +591,7 @@ TEST_CASE("a producer can continue after its batches were compacted and the serv
   server = KafkaServer();
   server = *KafkaServer::Start(log);
   Client client(server.address());
-  const auto send = [&, id = id, epoch = epoch](int32_t sequence) {
+  const auto send = [&](int32_t sequence) {
     const std::string batch = BatchOf({"v"}, id, sequence, epoch, /*transactional=*/true);
     ProduceRequest request = ProduceTo("t", batch);
     request.transactional_id = "p";

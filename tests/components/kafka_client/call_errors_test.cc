@@ -49,9 +49,9 @@ struct ClusterCall {
   std::function<absl::Status(ClusterHandles&)> run;
   std::vector<std::string> apis;  // the requests that it depends on
 };
-#define CLUSTER_CALL(call, ...)                                                  \
-  ClusterCall {                                                                  \
-#call, [](ClusterHandles & with) { return StatusOf(call); }, { __VA_ARGS__ } \
+#define CLUSTER_CALL(call, ...)                                                 \
+  ClusterCall {                                                                 \
+    #call, [](ClusterHandles& with) { return StatusOf(call); }, { __VA_ARGS__ } \
   }
 
 std::vector<ClusterCall> ClusterCalls() {

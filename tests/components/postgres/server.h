@@ -89,8 +89,7 @@ class PostgresServer {
   }
   Session Connect() const {
     Session session(PQconnectdb(connection().c_str()), &PQfinish);
-    PQsetNoticeProcessor(
-        session.get(), [](void*, const char*) {}, nullptr);
+    PQsetNoticeProcessor(session.get(), [](void*, const char*) {}, nullptr);
     return session;
   }
   std::string RunSql(const std::string& statements) const {

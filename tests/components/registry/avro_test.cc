@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "absl/strings/str_replace.h"
-#include "kafka/registry/avro_resolution.h"
-#include "kafka/registry/avro_schema.h"
 #include "support/catch.h"
+#include "test_broker/registry/avro_resolution.h"
+#include "test_broker/registry/avro_schema.h"
 
 namespace eventlog::kafka {
 namespace {

@@ -7,9 +7,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "components/registry/requests.h"
-#include "kafka/fixtures/avro_datum.h"
-#include "kafka/registry/protobuf_parser.h"
 #include "support/catch.h"
+#include "test_broker/fixtures/avro_datum.h"
+#include "test_broker/registry/protobuf_parser.h"
 
 namespace eventlog::kafka {
 namespace {

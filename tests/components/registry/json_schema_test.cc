@@ -7,10 +7,10 @@
 
 #include "absl/strings/str_replace.h"
 #include "fmt/format.h"
-#include "kafka/registry/json_schema_compatibility.h"
-#include "kafka/registry/json_schema_parser.h"
-#include "kafka/registry/json_schema_pattern.h"
 #include "support/catch.h"
+#include "test_broker/registry/json_schema_compatibility.h"
+#include "test_broker/registry/json_schema_parser.h"
+#include "test_broker/registry/json_schema_pattern.h"
 
 namespace eventlog::kafka {
 namespace {

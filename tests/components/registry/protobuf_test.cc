@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_replace.h"
 #include "fmt/format.h"
-#include "kafka/registry/protobuf_compatibility.h"
-#include "kafka/registry/protobuf_parser.h"
 #include "support/catch.h"
+#include "test_broker/registry/protobuf_compatibility.h"
+#include "test_broker/registry/protobuf_parser.h"
 
 namespace eventlog::kafka {
 namespace {

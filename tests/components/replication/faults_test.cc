@@ -150,7 +150,9 @@ TEST_CASE("a new follower receives a record even if the leader's first write of 
 TEST_CASE("Replica::Open fails with DataLoss if a stored entry is older than its predecessor",
           "[replication]") {
   Machines machines;
-  { machines.Open(&machines.disks[0], "a"); }
+  {
+    machines.Open(&machines.disks[0], "a");
+  }
   {
     LogOptions options = machines.LogOn(&machines.disks[0]);
     options.directory = "log/replica";

@@ -497,9 +497,7 @@ TEST_CASE("staged results keep their timestamps and headers, up to the largest p
   REQUIRE(log.OpenTopic("out").ok());
   StreamsBuilder builder;
   builder.Stream<Text, Text>("in")
-      .FlatMapValues([&](const Text&) {
-        return Lines{large, "", large};
-      })
+      .FlatMapValues([&](const Text&) { return Lines{large, "", large}; })
       .To("out");
   REQUIRE(Streams::Start(log, builder, {.application_id = "app"})->CatchUp() == absl::OkStatus());
   CHECK((ReadTopic(&log, "out") == Lines{large, "", large}));

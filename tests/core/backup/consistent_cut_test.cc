@@ -12,7 +12,9 @@
 
 #include "backup/backup.h"
 #include "client/handle_access.h"
+#include "engine/append/appender.h"
 #include "engine/engine.h"
+#include "engine/maintenance/checkpointer.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/memory_file_system.h"

@@ -13,6 +13,7 @@
 #include "support/child_process.h"
 #include "support/lab/simulated_disk.h"
 #include "support/log_files.h"
+#include "support/skip.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -98,10 +99,7 @@ TEST_CASE("Open creates no empty log while another user's restore is unfinished"
 }
 
 TEST_CASE("root cannot restore into the directory of another user", "[backup]") {
-  if (geteuid() != 0) {
-    WARN("needs root: skipped");
-    return;
-  }
+  if (geteuid() != 0) return test::Skip("needs root");
   const TempDir place;
   REQUIRE(OpenLog({.directory = place / "log"}).Backup(place / "copy").ok());
   const std::string target = place / "restored";

@@ -20,7 +20,9 @@ TEST_CASE("the metadata version is unknown during a change, and differs afterwar
   REQUIRE(before.has_value());
   {
     const ChangeTable::MetadataChange outer(table.get());
-    { const ChangeTable::MetadataChange inner(table.get()); }
+    {
+      const ChangeTable::MetadataChange inner(table.get());
+    }
     CHECK_FALSE(table->MetadataVersion().has_value());
   }
   CHECK(table->MetadataVersion().has_value());

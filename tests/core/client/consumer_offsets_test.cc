@@ -39,9 +39,9 @@ TEST_CASE("positions of deleted topics are not committed", "[client]") {
   auto state = opened.Make({.group = "g", .topics = {"t", "gone"}});
   REQUIRE(state.ok());
   REQUIRE(opened.log.DeleteTopic("gone").ok());
-  CHECK((*state)->CommitPositions().ok());
+  CHECK((*state)->committer().CommitPositions().ok());
   CHECK(opened.log.CommittedOffsets("g")->size() == 3);
-  CHECK((*state)->Committed()->size() == 3);
+  CHECK((*state)->committer().Committed()->size() == 3);
 }
 
 TEST_CASE("auto_offset_reset applies when the committed offset is below the log start",
@@ -56,7 +56,7 @@ TEST_CASE("auto_offset_reset applies when the committed offset is below the log 
     REQUIRE(state.ok());
     EVENTLOG_ASSIGN_OR_RETURN(const auto listed, (*state)->ListOffsets(OffsetSpec::Committed()));
     CHECK((*state)->SeekTo(listed).ok());
-    CHECK(*(*state)->Position(*(*state)->Find({"t", 0})) == listed.front().offset);
+    CHECK(*(*state)->starts().Position(*(*state)->Find({"t", 0})) == listed.front().offset);
     return listed.front().offset;
   };
   CHECK(*committed(AutoOffsetReset::kEarliest) == 3);
@@ -78,8 +78,8 @@ TEST_CASE("a commit stores the leader epoch in which the records were read, not 
   // Simulate a recovery that the consumer has not seen yet.
   opened.partition(0)->Adopt({{}, 2, 2}, epoch + 1);
   opened.Append(3, 0);
-  REQUIRE((*state)->CommitPositions().ok());
-  const auto committed = (*state)->Committed();
+  REQUIRE((*state)->committer().CommitPositions().ok());
+  const auto committed = (*state)->committer().Committed();
   REQUIRE(committed->size() == 1);
   CHECK(committed->front() == TopicPartitionOffset{"t", 0, 4, epoch, ""});
   const absl::Status cut = (*state)->ListOffsets(OffsetSpec::Committed()).status();

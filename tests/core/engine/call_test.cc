@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "engine/log_options.h"
+#include "engine/topics/topic_manager.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "support/catch.h"
@@ -68,7 +69,9 @@ TEST_CASE("the observer is notified of poisoning once, after the call that cause
     CHECK(reported.empty());
   }
   CHECK(reported == std::vector{LogEvent::Kind::kStorageError, LogEvent::Kind::kPoisoned});
-  { const Call next(&bare.engine); }
+  {
+    const Call next(&bare.engine);
+  }
   CHECK(reported.size() == 2);
 }
 

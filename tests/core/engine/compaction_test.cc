@@ -5,6 +5,7 @@
 
 #include "client/handle_access.h"
 #include "engine/engine.h"
+#include "engine/maintenance/compactor.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/testing/fault_file_system.h"
@@ -12,6 +13,8 @@
 #include "eventlog/testing/memory_file_system.h"
 #include "format/file_names.h"
 #include "format/record.h"
+#include "partition/segment_maintenance.h"
+#include "segment/segment.h"
 #include "support/catch.h"
 
 namespace eventlog::internal {
@@ -151,11 +154,12 @@ TEST_CASE("background compaction runs when enough of a topic is dirty", "[engine
   rest();
   const std::size_t left = compacted.Read().size();
   CHECK(left < 40);  // the active segment is not compacted
-  CHECK(compacted.partition()->compaction_report().records_removed ==
+  CHECK(compacted.partition()->maintenance().compaction_report().records_removed ==
         100 - std::ssize(compacted.Read()));
-  const int64_t ended_ms = compacted.partition()->compaction_report().ended_ms;
+  const int64_t ended_ms = compacted.partition()->maintenance().compaction_report().ended_ms;
   rest();
-  CHECK(compacted.partition()->compaction_report().ended_ms == ended_ms);  // no second run
+  CHECK(compacted.partition()->maintenance().compaction_report().ended_ms ==
+        ended_ms);  // no second run
   Records newest = compacted.Newest();
   const Records read = compacted.Read();
   for (const auto& [offset, record] : newest) CHECK(read.count(offset) == 1);
@@ -166,7 +170,7 @@ TEST_CASE("a compaction that has to wait for a checkpoint starts as soon as the 
   CompactedLog compacted("max.compaction.lag.ms", "1");
   for (int i = 0; i < 100; ++i) compacted.Append(std::to_string(i % 10), std::to_string(i));
   const absl::Time last = compacted.clock.Now();
-  while (compacted.partition()->compaction_report().records_removed == 0) {
+  while (compacted.partition()->maintenance().compaction_report().records_removed == 0) {
     REQUIRE(compacted.clock.Now() - last < absl::Seconds(65));  // checkpoint_interval plus a margin
     compacted.clock.Advance(compacted.log.UntilMaintenance());
     REQUIRE(compacted.log.RunMaintenance().ok());
@@ -243,7 +247,7 @@ TEST_CASE("a compaction that fails on any file operation loses nothing and can b
         HandleAccess::State(compacted.topic)->engine()->compactor()->Compact(compacted.partition());
     CHECK(failed);
     CHECK(IsDiskFull(report.status()));
-    CHECK(IsDiskFull(compacted.partition()->compaction_report().error));
+    CHECK(IsDiskFull(compacted.partition()->maintenance().compaction_report().error));
     for (const auto& [offset, record] : compacted.Newest()) {
       REQUIRE(compacted.Read().count(offset) == 1);
     }
@@ -277,7 +281,7 @@ TEST_CASE("compaction continues past a corrupt segment but keeps the tombstones 
   compacted.Append("gone", "0");
   for (int i = 0; i < 100; ++i) compacted.Append(std::to_string(i % 10), std::to_string(i));
   compacted.Delete("gone");
-  REQUIRE(compacted.partition()->BeginSegment().ok());
+  REQUIRE(compacted.partition()->maintenance().BeginSegment().ok());
   while (indexed && compacted.partition()->keys()->BuildNextIndex()) {
   }
   const std::shared_ptr<Segment> damaged = compacted.partition()->segments()[2];
@@ -287,13 +291,13 @@ TEST_CASE("compaction continues past a corrupt segment but keeps the tombstones 
     const auto report =
         HandleAccess::State(compacted.topic)->engine()->compactor()->Compact(compacted.partition());
     CHECK(ReasonOf(report.status()) == ErrorReason::kCorruptData);
-    CHECK(compacted.partition()->compaction_report().error == report.status());
+    CHECK(compacted.partition()->maintenance().compaction_report().error == report.status());
     compacted.clock.Advance(absl::Minutes(2));
   };
   for (int i = 0; i < 4; ++i) compact();
   // The tombstone is also kept when its segment is rewritten to remove other records.
   for (int i = 0; i < 10; ++i) compacted.Append(std::to_string(i), "new");
-  REQUIRE(compacted.partition()->BeginSegment().ok());
+  REQUIRE(compacted.partition()->maintenance().BeginSegment().ok());
   compact();
   CHECK((compacted.Read(damaged->next_offset()) == compacted.Newest()));
   CHECK(compacted.partition()->segments()[2] == damaged);

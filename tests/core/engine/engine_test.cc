@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "engine/log_options.h"
+#include "engine/topics/topic_manager.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/memory_file_system.h"

@@ -10,6 +10,7 @@
 #include "format/file_names.h"
 #include "io/durable_file.h"
 #include "io/zeros.h"
+#include "journal/journal.h"
 #include "support/catch.h"
 
 namespace eventlog::internal {
@@ -244,7 +245,9 @@ TEST_CASE("an Open that fails on missing data modifies no file", "[engine]") {
 TEST_CASE("Open reports an unknown partition's directory as corruption and does not delete it",
           "[engine][rule:R13]") {
   MemoryFileSystem files;
-  { REQUIRE(OpenLog(&files)->OpenTopic("t")->Append({.value = "v"}).ok()); }
+  {
+    REQUIRE(OpenLog(&files)->OpenTopic("t")->Append({.value = "v"}).ok());
+  }
   const std::string directory = GENERATE(PartitionDirectory("log", 99, 0),  // unknown topic ID
                                          PartitionDirectory("log", 1, 1));
   REQUIRE(CreateDirectories(&files, directory).ok());
@@ -255,7 +258,9 @@ TEST_CASE("Open reports an unknown partition's directory as corruption and does 
 
 TEST_CASE("recovery ignores a directory that does not belong to a partition", "[engine]") {
   MemoryFileSystem files;
-  { REQUIRE(OpenLog(&files)->OpenTopic("t")->Append({.value = "v"}).ok()); }
+  {
+    REQUIRE(OpenLog(&files)->OpenTopic("t")->Append({.value = "v"}).ok());
+  }
   REQUIRE(CreateDirectories(&files, SegmentsDirectory("log") + "/notes").ok());
   CHECK(OpenLog(&files).ok());
   CHECK(files.List(SegmentsDirectory("log") + "/notes").ok());
@@ -263,7 +268,9 @@ TEST_CASE("recovery ignores a directory that does not belong to a partition", "[
 
 TEST_CASE("Open rejects a catalog that is older than the other files", "[engine]") {
   MemoryFileSystem memory;
-  { REQUIRE(OpenLog(&memory)->OpenTopic("t")->Append({.value = "v"}).ok()); }
+  {
+    REQUIRE(OpenLog(&memory)->OpenTopic("t")->Append({.value = "v"}).ok());
+  }
   const std::string catalog = *ReadWholeFile(&memory, CatalogPath("log"), 1 << 20);
   const bool more_partitions = GENERATE(true, false);
   const bool closed = GENERATE(true, false);
@@ -289,7 +296,9 @@ TEST_CASE("Open rejects a catalog that is older than the other files", "[engine]
 
 TEST_CASE("Open rejects a catalog that is older than the arena", "[engine]") {
   MemoryFileSystem memory;
-  { REQUIRE(OpenLog(&memory).ok()); }
+  {
+    REQUIRE(OpenLog(&memory).ok());
+  }
   const Checkpoint checkpoint = *ReadCheckpoint(&memory, "log");
   ArenaChunkHeader header = FixtureArenaChunk();
   header.generation = checkpoint.generation;
@@ -307,8 +316,12 @@ TEST_CASE("Open rejects a catalog that is older than the arena", "[engine]") {
 TEST_CASE("Open rejects a catalog and a checkpoint from different logs", "[engine]") {
   MemoryFileSystem files;
   MemoryFileSystem others;
-  { REQUIRE(OpenLog(&files)->OpenTopic("t")->Append({.value = "v"}).ok()); }
-  { REQUIRE(OpenLog(&others)->OpenTopic("t")->Append({.value = "v"}).ok()); }
+  {
+    REQUIRE(OpenLog(&files)->OpenTopic("t")->Append({.value = "v"}).ok());
+  }
+  {
+    REQUIRE(OpenLog(&others)->OpenTopic("t")->Append({.value = "v"}).ok());
+  }
   const std::string catalog = *ReadWholeFile(&others, CatalogPath("log"), 1 << 20);
   REQUIRE(ReplaceFile(&files, CatalogPath("log"), catalog).ok());
   CHECK(ReasonOf(OpenLog(&files).status()) == ErrorReason::kCorruptData);
@@ -337,7 +350,9 @@ TEST_CASE("the recovery report mentions an incomplete last journal group", "[eng
 
 TEST_CASE("Open fails with data loss if the journal is missing", "[engine]") {
   MemoryFileSystem files;
-  { REQUIRE(OpenLog(&files)->OpenTopic("t")->Append({.value = "v"}).ok()); }
+  {
+    REQUIRE(OpenLog(&files)->OpenTopic("t")->Append({.value = "v"}).ok());
+  }
   REQUIRE(files.Rename(JournalDirectory("log"), "elsewhere").ok());
   CHECK(ReasonOf(OpenLog(&files).status()) == ErrorReason::kDurableDataMissing);
 }

@@ -7,9 +7,11 @@
 #include "client/handle_access.h"
 #include "engine/engine.h"
 #include "engine/log_options.h"
+#include "engine/replicas/replica_copier.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "fmt/format.h"
+#include "partition/replica_copy.h"
 #include "support/catch.h"
 
 namespace eventlog::test {
@@ -179,7 +181,8 @@ void Copy(Replica* leader, Replica* follower) {
       const auto piece =
           leader->engine->copier().ReadForCopy(each.key, each.partition->high_watermark(), 1);
       REQUIRE(piece.ok());
-      const absl::Status appended = each.partition->AppendStored(piece->batches);
+      const absl::Status appended =
+          internal::ReplicaCopy(each.partition.get()).AppendStored(piece->batches);
       INFO(appended);
       REQUIRE(appended.ok());
     }

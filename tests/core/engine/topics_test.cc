@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "client/handle_access.h"
 #include "engine/engine.h"
+#include "engine/topics/topic_manager.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/testing/fault_file_system.h"

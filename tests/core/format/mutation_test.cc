@@ -206,8 +206,7 @@ bool CheckRecords(std::string_view records) {
 }
 
 TEST_CASE("mutated records are rejected or re-encode to the same size", "[format]") {
-  Campaign(
-      FixtureRecords(), [](std::string*) {}, CheckRecords);
+  Campaign(FixtureRecords(), [](std::string*) {}, CheckRecords);
 }
 
 TEST_CASE("mutated batches are rejected or decode consistently", "[format]") {

@@ -188,9 +188,9 @@ class Model {
       for (const auto& [partition, position] : member.positions) owned.insert(partition);
     }
     for (const auto& [name, topic] : topics_) {
-      const bool is_read = std::any_of(
-          members_.begin(), members_.end(),
-          [&name = name](const Member& member) { return member.subscription.Includes(name); });
+      const bool is_read = std::any_of(members_.begin(), members_.end(), [&](const Member& member) {
+        return member.subscription.Includes(name);
+      });
       for (int32_t i = 0; i < topic.partitions; ++i) REQUIRE(owned.contains({name, i}) == is_read);
     }
     for (const Member& more : members_) {

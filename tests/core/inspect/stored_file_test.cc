@@ -8,6 +8,7 @@
 #include "eventlog/log.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "fmt/format.h"
+#include "segment/list_segments.h"
 #include "support/catch.h"
 #include "support/log_files.h"
 #include "support/temp_dir.h"
@@ -39,10 +40,10 @@ TEST_CASE("ListSegments returns segments in offset order and omits replaced ones
         "7.log", "00000000000000000200.log", "00000000000000000100-00000000000000000200-2.log"}) {
     test::WriteFileText(directory / name, "");
   }
-  const auto segments = ListSegments(FileSystem::Posix(), directory.path());
+  const auto segments = internal::ListSegments(FileSystem::Posix(), directory.path());
   REQUIRE(segments.ok());
   CHECK((*segments == std::vector<internal::SegmentName>{7, {100, 200, 2}, 200}));
-  CHECK(ListSegments(FileSystem::Posix(), directory / "none").value().empty());
+  CHECK(internal::ListSegments(FileSystem::Posix(), directory / "none").value().empty());
 }
 
 TEST_CASE("the error for a corrupt catalog or checkpoint starts with its path", "[inspect]") {

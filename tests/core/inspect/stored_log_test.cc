@@ -7,6 +7,7 @@
 #include "eventlog/errors.h"
 #include "format/file_names.h"
 #include "inspect/stored_file.h"
+#include "segment/list_segments.h"
 #include "support/catch.h"
 #include "support/log_files.h"
 
@@ -31,7 +32,7 @@ TEST_CASE("StoredLog reports a missing directory, topic, partition or segment", 
   const internal::CatalogTopic* topic = stored->FindTopic("t").value();
   CHECK(reason(stored->OpenPartition(*topic, 1).status()) == ErrorReason::kUnknownPartition);
   CHECK(reason(stored->OpenPartition(*topic, -1).status()) == ErrorReason::kUnknownPartition);
-  const auto bases = ListSegments(FileSystem::Posix(), fixture.partition_path());
+  const auto bases = internal::ListSegments(FileSystem::Posix(), fixture.partition_path());
   for (const internal::SegmentName& base : {bases->front(), bases->back()}) {
     const std::string path = internal::SegmentPath(fixture.partition_path(), base);
     const std::string bytes = test::ReadFileText(path);

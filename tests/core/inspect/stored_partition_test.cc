@@ -8,6 +8,7 @@
 #include "eventlog/testing/memory_file_system.h"
 #include "format/file_names.h"
 #include "inspect/stored_file.h"
+#include "segment/list_segments.h"
 #include "support/catch.h"
 #include "support/compaction.h"
 #include "support/log_files.h"
@@ -112,7 +113,7 @@ TEST_CASE("StoredPartition and recovery both stop at a corrupt batch after the c
   Fixture fixture(300);
   const std::string copy = fixture.path() + ".copy";
   std::filesystem::copy(fixture.path(), copy, std::filesystem::copy_options::recursive);
-  const auto bases = ListSegments(FileSystem::Posix(), copy + "/segments/1-0");
+  const auto bases = internal::ListSegments(FileSystem::Posix(), copy + "/segments/1-0");
   REQUIRE(bases->size() > 3);
   test::FlipByte(internal::SegmentPath(copy + "/segments/1-0", (*bases)[1]), 30'000);
   const auto stored = StoredLog::Read(FileSystem::Posix(), copy);
@@ -164,7 +165,7 @@ TEST_CASE("a StoredPartition whose records are all deleted is empty", "[inspect]
 TEST_CASE("StoredPartition reads the newest segment even if its header is corrupt", "[inspect]") {
   Fixture fixture(300);
   fixture.Close();
-  const auto bases = ListSegments(FileSystem::Posix(), fixture.partition_path());
+  const auto bases = internal::ListSegments(FileSystem::Posix(), fixture.partition_path());
   REQUIRE(bases.ok());
   test::FlipByte(internal::SegmentPath(fixture.partition_path(), bases->back()), 10);
   StoredPartition partition = fixture.Open();
@@ -175,7 +176,7 @@ TEST_CASE("StoredPartition stops at a torn last batch but reports earlier corrup
           "[inspect]") {
   Fixture fixture(300);
   fixture.Close();
-  const auto bases = ListSegments(FileSystem::Posix(), fixture.partition_path());
+  const auto bases = internal::ListSegments(FileSystem::Posix(), fixture.partition_path());
   REQUIRE(bases.ok());
   REQUIRE(bases->size() > 3);
   const std::string last = internal::SegmentPath(fixture.partition_path(), bases->back());
@@ -207,7 +208,7 @@ TEST_CASE("StoredPartition neither returns nor counts records removed by compact
   fixture.Close();
   const auto is_odd = [](int64_t offset) { return offset % 2 == 1; };
   REQUIRE(test::CompactClosed(FileSystem::Posix(), fixture.partition_path(), is_odd).ok());
-  const auto segments = ListSegments(FileSystem::Posix(), fixture.partition_path());
+  const auto segments = internal::ListSegments(FileSystem::Posix(), fixture.partition_path());
   REQUIRE(segments->size() == 2);
   const int64_t compacted_end = segments->back().base_offset;
   StoredPartition partition = fixture.Open();

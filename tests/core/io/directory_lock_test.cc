@@ -16,6 +16,7 @@
 #include "support/catch.h"
 #include "support/child_process.h"
 #include "support/log_files.h"
+#include "support/skip.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::internal {
@@ -309,10 +310,7 @@ TEST_CASE("a lock file that is a symbolic link is not followed", "[io]") {
 }
 
 TEST_CASE("locking fails without write permission or if another user owns the log", "[io]") {
-  if (geteuid() != 0) {
-    WARN("needs root: skipped");
-    return;
-  }
+  if (geteuid() != 0) return test::Skip("needs root");
   TempDir directory;
   REQUIRE(chmod(directory.path().c_str(), 0711) == 0);
   const std::string path = directory / "theirs";

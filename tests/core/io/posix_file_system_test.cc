@@ -21,6 +21,7 @@
 #include "support/catch.h"
 #include "support/child_process.h"
 #include "support/mappable_temp_dir.h"
+#include "support/skip.h"
 #include "support/temp_dir.h"
 
 namespace {
@@ -218,10 +219,7 @@ TEST_CASE("without fallocate, Allocate extends the file with zeros", "[io]") {
     }
     return file->Allocate(0, 100).ok() && file->Size().value() == 200001 ? 0 : 4;
   });
-  if (answer == kSkipped) {
-    WARN("no ramfs here: skipped");
-    return;
-  }
+  if (answer == kSkipped) return test::Skip("needs ramfs");
   CHECK(answer == 0);
 }
 
@@ -258,10 +256,7 @@ TEST_CASE("on overlayfs, StartWriteback advises the kernel about the dirty bytes
     file->StartWriteback();
     return dropped_from == -1 ? 0 : 4;
   });
-  if (answer == kSkipped) {
-    WARN("no overlayfs here: skipped");
-    return;
-  }
+  if (answer == kSkipped) return test::Skip("needs overlayfs");
   CHECK(answer == 0);
 }
 

@@ -1,4 +1,4 @@
-#include "journal/write_rate.h"
+#include "engine/maintenance/write_rate.h"
 
 #include "support/catch.h"
 

@@ -5,6 +5,7 @@
 
 #include "client/handle_access.h"
 #include "engine/engine.h"
+#include "engine/topics/topic_manager.h"
 
 namespace eventlog::test {
 

@@ -76,7 +76,7 @@ TEST_CASE("an append by another process wakes a blocked Poll and signals ReadyFd
       absl::SleepFor(absl::Milliseconds(20));
       theirs.Append({.value = "first"}).IgnoreError();
     });
-    Must(consumer.Poll(kLong, &records));
+    Must(consumer.Poll(absl::InfiniteDuration(), &records));
     CHECK(ValuesOf(records) == Values{"first"});
   }
   pollfd ready = {Must(consumer.ReadyFd()), POLLIN, 0};

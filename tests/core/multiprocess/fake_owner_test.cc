@@ -11,7 +11,7 @@
 #include "eventlog/testing/fault_file_system.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
-#include "journal/sync_proof.h"
+#include "format/sync_proof.h"
 #include "multiprocess/owner/acceptor.h"
 #include "multiprocess/owner/commit_batch.h"
 

@@ -5,6 +5,7 @@
 #include "client/handle_access.h"
 #include "core/multiprocess/processes.h"
 #include "engine/engine.h"
+#include "engine/offsets/group_offsets.h"
 #include "engine/offsets/offset_records.h"
 #include "engine/topics/topic_state.h"
 

@@ -6,8 +6,10 @@
 #include "client/handle_access.h"
 #include "core/multiprocess/processes.h"
 #include "engine/engine.h"
+#include "engine/local_mutations.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/interruptible.h"
+#include "group/holds.h"
 
 namespace eventlog::test {
 namespace {

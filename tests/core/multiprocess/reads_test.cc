@@ -8,6 +8,7 @@
 #include <string>
 
 #include "core/multiprocess/processes.h"
+#include "format/change.h"
 #include "format/file_names.h"
 
 namespace eventlog::test {

@@ -19,6 +19,7 @@
 #include "support/child_report.h"
 #include "support/deny_system_call.h"
 #include "support/no_threads.h"
+#include "support/skip.h"
 
 namespace eventlog::test {
 namespace {
@@ -92,10 +93,7 @@ TEST_CASE("a forked child cannot use its parent's handles, but can open the log 
 #endif
 
 TEST_CASE("a shared log rejects other users, and admits root only as a guest", "[shared]") {
-  if (geteuid() != 0) {
-    WARN("skipped: switching users requires root");
-    return;
-  }
+  if (geteuid() != 0) return test::Skip("needs root");
   const SharedLogDir place;
   LetAllUsersIn(place);
   SharedMemory<std::atomic<bool>> is_open;

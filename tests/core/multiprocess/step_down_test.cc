@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "core/multiprocess/processes.h"
+#include "engine/maintenance/compactor.h"
+#include "engine/topics/topic_state.h"
 
 namespace eventlog::test {
 namespace {

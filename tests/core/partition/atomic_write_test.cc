@@ -3,6 +3,7 @@
 #include <atomic>
 #include <thread>
 
+#include "partition/segment_maintenance.h"
 #include "support/catch.h"
 #include "support/partition_fixture.h"
 
@@ -90,7 +91,7 @@ TEST_CASE("a bulk write fsyncs an earlier atomic write in the journal before wri
   CHECK(calls[0] == "sync");
   // Both parts survive, even if the segment reaches the device.
   fixture.disk.Heal();
-  REQUIRE(a->SyncForCheckpoint(0).ok());
+  REQUIRE(a->maintenance().SyncForCheckpoint(0).ok());
   fixture.memory.CutPower();
   CHECK(fixture.Recovered(0, config).size() == 7);
   CHECK(fixture.Recovered(1, config) == values);
@@ -104,7 +105,7 @@ TEST_CASE("sealing a batch fsyncs an earlier atomic write in the journal first",
   const auto b = fixture.Make(1, config);
   REQUIRE(MakeWrite({a, b}, Values(3), /*sync=*/false)->Run(&fixture.journal).ok());
   REQUIRE(a->SealAll().ok());
-  REQUIRE(a->SyncForCheckpoint(0).ok());
+  REQUIRE(a->maintenance().SyncForCheckpoint(0).ok());
   fixture.memory.CutPower();
   CHECK(fixture.Recovered(0, config) == Values(3));
   CHECK(fixture.Recovered(1, config) == Values(3));

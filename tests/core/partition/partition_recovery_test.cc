@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "format/preamble.h"
 #include "format/segment_header.h"
+#include "partition/segment_maintenance.h"
 #include "support/catch.h"
 #include "support/partition_fixture.h"
 
@@ -200,7 +201,7 @@ TEST_CASE("a valid batch beyond a hole is never recovered", "[partition][rule:R1
   const auto partition = fixture.Make(0, {}, std::move(result->partition), 2);
   REQUIRE(fixture.Append(partition, Values(10)).ok());
   REQUIRE(partition->SealAll().ok());
-  REQUIRE(partition->SyncForCheckpoint(0).ok());
+  REQUIRE(partition->maintenance().SyncForCheckpoint(0).ok());
   fixture.memory.CutPower();
   PartitionRecoveryInput again = fixture.RecoveryInput(0);
   again.leader_epoch = 2;

@@ -1,5 +1,6 @@
 
 #include "format/segment_header.h"
+#include "partition/segment_maintenance.h"
 #include "support/catch.h"
 #include "support/compaction.h"
 #include "support/partition_fixture.h"
@@ -36,13 +37,13 @@ struct ReplaceFixture : PartitionFixture {
   internal::PartitionCheckpoint checkpoint;
 
   void Checkpoint() {
-    checkpoint = *partition->SyncForCheckpoint(0);
-    partition->NoteCheckpoint(checkpoint);
+    checkpoint = *partition->maintenance().SyncForCheckpoint(0);
+    partition->maintenance().NoteCheckpoint(checkpoint);
   }
   // Replaces these segments with one that omits the records at odd offsets.
   absl::Status Replace(const Segments& old) {
     EVENTLOG_ASSIGN_OR_RETURN(const auto replacement, RewriteWithout(&files, old, IsOdd));
-    return partition->ReplaceSegments(old, replacement);
+    return partition->maintenance().ReplaceSegments(old, replacement);
   }
   std::vector<std::string> FileNames() {
     std::vector<std::string> names = *memory.List(Name(0).directory);
@@ -63,7 +64,7 @@ std::vector<std::string> ValuesWithout(int from, int to) {
 TEST_CASE("ReplaceSegments replaces consecutive segments with one compacted segment",
           "[partition]") {
   ReplaceFixture fixture;
-  const Segments segments = fixture.partition->ReplaceableSegments();
+  const Segments segments = fixture.partition->maintenance().ReplaceableSegments();
   REQUIRE(segments.size() == 4);
   REQUIRE(fixture.Replace({segments[1], segments[2]}).ok());
   CHECK(fixture.Read(fixture.partition.get()) == ValuesWithout(10, 30));
@@ -74,7 +75,7 @@ TEST_CASE("ReplaceSegments replaces consecutive segments with one compacted segm
                                  stem + ".timeindex", "00000000000000000030.index",
                                  "00000000000000000030.log", "00000000000000000030.timeindex",
                                  "00000000000000000040.log"});
-  const Segments now = fixture.partition->ReplaceableSegments();
+  const Segments now = fixture.partition->maintenance().ReplaceableSegments();
   REQUIRE(now.size() == 3);
   REQUIRE(fixture.Replace(now).ok());
   CHECK(fixture.Read(fixture.partition.get()) == ValuesWithout(0, 40));
@@ -89,7 +90,7 @@ TEST_CASE("a reader with a cursor continues after its segment is replaced", "[pa
   for (int64_t offset = 0; offset < position; offset = batches.back().header.next_offset()) {
     REQUIRE(fixture.partition->Read(offset, 1, &cursor, &batches).ok());
   }
-  REQUIRE(fixture.Replace(fixture.partition->ReplaceableSegments()).ok());
+  REQUIRE(fixture.Replace(fixture.partition->maintenance().ReplaceableSegments()).ok());
   batches.clear();
   REQUIRE(fixture.partition->Read(position, 1, &cursor, &batches).ok());
   CHECK(batches.front().header.base_offset <= position);
@@ -99,11 +100,11 @@ TEST_CASE("a reader with a cursor continues after its segment is replaced", "[pa
 TEST_CASE("a read retries in the new segment if the old one is replaced concurrently",
           "[partition]") {
   ReplaceFixture fixture;
-  const Segments old = fixture.partition->ReplaceableSegments();
+  const Segments old = fixture.partition->maintenance().ReplaceableSegments();
   const auto replacement = RewriteWithout(&fixture.files, old, IsOdd);
   REQUIRE(replacement.ok());
   internal::SegmentSet set(&fixture.files, {fixture.Name(0).directory, TestIdentity()});
-  set.Adopt(fixture.partition->retention_view().segments);
+  set.Adopt(fixture.partition->maintenance().retention_view().segments);
   // The second segment is replaced and removed just after a reader has chosen it.
   bool replaced = false;
   fixture.files.ForgetAll();
@@ -134,7 +135,7 @@ TEST_CASE("a timestamp lookup is correct after segments are replaced", "[partiti
     return *fixture.partition->OffsetForTimestamp(end_ms - 50'000 + 1000 * offset);
   };
   CHECK(find(15) == 15);
-  REQUIRE(fixture.Replace(fixture.partition->ReplaceableSegments()).ok());
+  REQUIRE(fixture.Replace(fixture.partition->maintenance().ReplaceableSegments()).ok());
   CHECK(find(0) == 0);
   CHECK(find(15) == 16);
   CHECK(find(39) == 40);
@@ -146,20 +147,20 @@ TEST_CASE("only segments older than the one that the checkpoint references can b
   ReplaceFixture fixture;
   REQUIRE(fixture.Append(fixture.partition, Values(40, 60, 50)).ok());
   REQUIRE(fixture.partition->SealAll().ok());
-  CHECK(fixture.partition->ReplaceableSegments().size() == 4);
+  CHECK(fixture.partition->maintenance().ReplaceableSegments().size() == 4);
   fixture.Checkpoint();
-  CHECK(fixture.partition->ReplaceableSegments().size() > 4);
+  CHECK(fixture.partition->maintenance().ReplaceableSegments().size() > 4);
 }
 
 TEST_CASE("ReplaceSegments fails if retention has deleted one of the segments", "[partition]") {
   ReplaceFixture fixture;
-  const Segments old = fixture.partition->ReplaceableSegments();
+  const Segments old = fixture.partition->maintenance().ReplaceableSegments();
   const auto replacement = RewriteWithout(&fixture.files, old, IsOdd);
   REQUIRE(replacement.ok());
   fixture.partition->SetLogStart(10);
-  REQUIRE(fixture.partition->RemoveBelowLogStart().ok());
+  REQUIRE(fixture.partition->maintenance().RemoveBelowLogStart().ok());
   const auto before = fixture.Read(fixture.partition.get(), 10);
-  CHECK(absl::IsNotFound(fixture.partition->ReplaceSegments(old, *replacement)));
+  CHECK(absl::IsNotFound(fixture.partition->maintenance().ReplaceSegments(old, *replacement)));
   CHECK(fixture.Read(fixture.partition.get(), 10) == before);
   for (const std::string& name : fixture.FileNames()) CHECK(name.find('-') == std::string::npos);
 }
@@ -167,18 +168,19 @@ TEST_CASE("ReplaceSegments fails if retention has deleted one of the segments", 
 TEST_CASE("in ReplaceSegments, a failed rename changes nothing and a failed fsync poisons the log",
           "[partition]") {
   ReplaceFixture fixture;
-  const Segments old = fixture.partition->ReplaceableSegments();
+  const Segments old = fixture.partition->maintenance().ReplaceableSegments();
   const auto replacement = RewriteWithout(&fixture.files, old, IsOdd);
   REQUIRE(replacement.ok());
   SECTION("the rename is rejected") {
     fixture.disk.Intercept(DiskFullOn("Rename", ".log"));
-    CHECK(internal::IsDiskFull(fixture.partition->ReplaceSegments(old, *replacement)));
+    CHECK(
+        internal::IsDiskFull(fixture.partition->maintenance().ReplaceSegments(old, *replacement)));
     CHECK_FALSE(fixture.health.poisoned());
     for (const std::string& name : fixture.FileNames()) CHECK(name.find('-') == std::string::npos);
   }
   SECTION("the fsync fails") {
     fixture.disk.Intercept(DiskFullOn("SyncDirectory", ""));
-    CHECK(ReasonOf(fixture.partition->ReplaceSegments(old, *replacement)) ==
+    CHECK(ReasonOf(fixture.partition->maintenance().ReplaceSegments(old, *replacement)) ==
           ErrorReason::kPoisoned);
   }
   fixture.disk.Heal();
@@ -189,7 +191,7 @@ TEST_CASE("recovery uses a replacement segment and removes the segments that it 
           "[partition][rule:R21]") {
   ReplaceFixture fixture;
   const auto old_files = fixture.Snapshot(0);
-  REQUIRE(fixture.Replace(fixture.partition->ReplaceableSegments()).ok());
+  REQUIRE(fixture.Replace(fixture.partition->maintenance().ReplaceableSegments()).ok());
   fixture.partition = nullptr;
   const auto clean_files = fixture.FileNames();
   // Restore some of the old files.

@@ -1,6 +1,7 @@
 // Tests advancing the log start offset and removing the segments below it.
 #include <thread>
 
+#include "partition/segment_maintenance.h"
 #include "support/catch.h"
 #include "support/partition_fixture.h"
 
@@ -29,9 +30,10 @@ struct RetentionFixture : PartitionFixture {
     }
   }
   absl::StatusOr<internal::PartitionCheckpoint> Advance(int64_t log_start) {
-    EVENTLOG_ASSIGN_OR_RETURN(const auto entry, partition->SyncForCheckpoint(log_start));
+    EVENTLOG_ASSIGN_OR_RETURN(const auto entry,
+                              partition->maintenance().SyncForCheckpoint(log_start));
     partition->SetLogStart(log_start);
-    EVENTLOG_RETURN_IF_ERROR(partition->RemoveBelowLogStart());
+    EVENTLOG_RETURN_IF_ERROR(partition->maintenance().RemoveBelowLogStart());
     return entry;
   }
   absl::Status ReadAt(int64_t offset) {
@@ -52,7 +54,7 @@ struct RetentionFixture : PartitionFixture {
 TEST_CASE("a new log start offset takes effect at SetLogStart, not at SyncForCheckpoint",
           "[partition][rule:R12]") {
   RetentionFixture fixture;
-  const auto entry = fixture.partition->SyncForCheckpoint(4);
+  const auto entry = fixture.partition->maintenance().SyncForCheckpoint(4);
   REQUIRE(entry.ok());
   CHECK(entry->log_start_offset == 4);
   CHECK(entry->segment_base_offset == 9);
@@ -68,19 +70,19 @@ TEST_CASE("a new log start offset takes effect at SetLogStart, not at SyncForChe
   CHECK(fixture.Read(fixture.partition.get(), 4) == Values(6, 1000, 4));
   fixture.partition->SetLogStart(2);  // it never decreases
   CHECK(fixture.partition->log_start_offset() == 4);
-  CHECK(fixture.partition->SyncForCheckpoint(2)->log_start_offset == 4);
+  CHECK(fixture.partition->maintenance().SyncForCheckpoint(2)->log_start_offset == 4);
 }
 
 TEST_CASE("deleting the last segment leaves a placeholder file if unsealed records remain",
           "[partition]") {
   const bool newer = GENERATE(false, true);
   RetentionFixture fixture;
-  REQUIRE(fixture.partition->SyncForCheckpoint(10).ok());
+  REQUIRE(fixture.partition->maintenance().SyncForCheckpoint(10).ok());
   if (newer) {
     REQUIRE(static_cast<PartitionFixture&>(fixture).Append(fixture.partition, Values(1)).ok());
   }
   fixture.partition->SetLogStart(10);
-  REQUIRE(fixture.partition->RemoveBelowLogStart().ok());
+  REQUIRE(fixture.partition->maintenance().RemoveBelowLogStart().ok());
   CHECK(fixture.partition->segments().empty());
   CHECK(fixture.memory.List(fixture.Name(0).directory)->size() == (newer ? 1 : 0));
 }
@@ -88,7 +90,7 @@ TEST_CASE("deleting the last segment leaves a placeholder file if unsealed recor
 TEST_CASE("segments entirely below the log start offset are removed with their indexes",
           "[partition]") {
   RetentionFixture fixture;
-  REQUIRE(fixture.partition->SyncForCheckpoint(0).ok());
+  REQUIRE(fixture.partition->maintenance().SyncForCheckpoint(0).ok());
   const int64_t bytes = fixture.partition->bytes();
   REQUIRE(fixture.Advance(7).ok());
   CHECK(fixture.Files() ==
@@ -115,12 +117,13 @@ TEST_CASE("removing segments emits one kRetained event with the bytes removed", 
                                      fixture.arena, &fixture.health, &events, &fixture.time,
                                      &fixture.news},
       fixture.Name(0));
-  REQUIRE(fixture.partition->SyncForCheckpoint(0).ok());
-  observed_partition->Adopt({fixture.partition->retention_view().segments, 0, 10, 0}, 1);
+  REQUIRE(fixture.partition->maintenance().SyncForCheckpoint(0).ok());
+  observed_partition->Adopt({fixture.partition->maintenance().retention_view().segments, 0, 10, 0},
+                            1);
   const int64_t bytes = observed_partition->bytes();
   observed_partition->SetLogStart(7);
-  REQUIRE(observed_partition->RemoveBelowLogStart().ok());
-  REQUIRE(observed_partition->RemoveBelowLogStart().ok());
+  REQUIRE(observed_partition->maintenance().RemoveBelowLogStart().ok());
+  REQUIRE(observed_partition->maintenance().RemoveBelowLogStart().ok());
   events.Deliver();
   CHECK(told == 1);
   CHECK(reported_bytes == bytes - observed_partition->bytes());
@@ -138,22 +141,22 @@ TEST_CASE("deleting all records removes the partition's files, and offsets do no
   CHECK(fixture.Files().empty());
   CHECK(fixture.ReadAt(10).ok());
   CHECK(ReasonOf(fixture.ReadAt(9)) == ErrorReason::kBelowLogStart);
-  CHECK(*fixture.partition->SyncForCheckpoint(0) == *entry);
+  CHECK(*fixture.partition->maintenance().SyncForCheckpoint(0) == *entry);
 
   fixture.Append(2);
   CHECK(fixture.Exists(fixture.SegmentFile(0, 10)));
   CHECK(fixture.Read(fixture.partition.get(), 10) == Values(2, 1000, 10));
-  CHECK(fixture.partition->SyncForCheckpoint(0)->segment_base_offset == 10);
+  CHECK(fixture.partition->maintenance().SyncForCheckpoint(0)->segment_base_offset == 10);
 }
 
 TEST_CASE("records appended while the earlier records are being deleted are kept", "[partition]") {
   RetentionFixture fixture;
-  const auto entry = fixture.partition->SyncForCheckpoint(10);
+  const auto entry = fixture.partition->maintenance().SyncForCheckpoint(10);
   REQUIRE(entry.ok());
   CHECK(entry->segment_base_offset == -1);
   fixture.Append(1);
   fixture.partition->SetLogStart(10);
-  REQUIRE(fixture.partition->RemoveBelowLogStart().ok());
+  REQUIRE(fixture.partition->maintenance().RemoveBelowLogStart().ok());
   CHECK(fixture.Files() == std::vector<std::string>{"00000000000000000010.log"});
   CHECK(fixture.Read(fixture.partition.get(), 10) == Values(1, 1000, 10));
 }
@@ -173,19 +176,19 @@ TEST_CASE("the segment that contains the log start offset is kept and checkpoint
 
 TEST_CASE("a failed segment removal is retried by the next call", "[partition]") {
   RetentionFixture fixture;
-  REQUIRE(fixture.partition->SyncForCheckpoint(7).ok());
+  REQUIRE(fixture.partition->maintenance().SyncForCheckpoint(7).ok());
   fixture.partition->SetLogStart(7);
   fixture.disk.Intercept([&](const FaultFileSystem::Call& call) {
     return call.name == "Remove" && call.path == fixture.SegmentFile(0, 3)
                ? absl::InternalError("stuck")
                : absl::OkStatus();
   });
-  CHECK(absl::IsInternal(fixture.partition->RemoveBelowLogStart()));
+  CHECK(absl::IsInternal(fixture.partition->maintenance().RemoveBelowLogStart()));
   CHECK_FALSE(fixture.Exists(fixture.SegmentFile(0, 0)));
   CHECK(fixture.Exists(fixture.SegmentFile(0, 3)));
   CHECK(fixture.Read(fixture.partition.get(), 7) == Values(3, 1000, 7));
   fixture.disk.Heal();
-  CHECK(fixture.partition->RemoveBelowLogStart().ok());
+  CHECK(fixture.partition->maintenance().RemoveBelowLogStart().ok());
   CHECK_FALSE(fixture.Exists(fixture.SegmentFile(0, 3)));
   CHECK(fixture.Exists(fixture.SegmentFile(0, 6)));
 }
@@ -193,7 +196,7 @@ TEST_CASE("a failed segment removal is retried by the next call", "[partition]")
 TEST_CASE("a memory log removes its last segment without a checkpoint", "[partition]") {
   RetentionFixture fixture(Acknowledgement::kMemory);
   fixture.partition->SetLogStart(10);
-  REQUIRE(fixture.partition->RemoveBelowLogStart().ok());
+  REQUIRE(fixture.partition->maintenance().RemoveBelowLogStart().ok());
   CHECK(fixture.Files().empty());
   CHECK(fixture.partition->bytes() == 0);
   fixture.Append(1);
@@ -205,7 +208,7 @@ TEST_CASE("SetLogStart has no effect on a deleted partition", "[partition]") {
   REQUIRE(fixture.partition->Delete().ok());
   fixture.partition->SetLogStart(5);
   CHECK(fixture.partition->log_start_offset() == 0);
-  CHECK(fixture.partition->RemoveBelowLogStart().ok());
+  CHECK(fixture.partition->maintenance().RemoveBelowLogStart().ok());
 }
 
 TEST_CASE("the last append time that retention uses is unaffected by wall clock changes",
@@ -215,15 +218,15 @@ TEST_CASE("the last append time that retention uses is unaffected by wall clock 
   const auto partition = fixture.Make(0);
   fixture.clock.Advance(absl::Seconds(5));
   REQUIRE(fixture.Append(partition, Values(1)).ok());
-  CHECK(partition->retention_view().newest_append_ms == start_ms + 5000);
+  CHECK(partition->maintenance().retention_view().newest_append_ms == start_ms + 5000);
   fixture.clock.SetWall(fixture.clock.Now() - absl::Hours(1));
   fixture.clock.Advance(absl::Seconds(5));
   REQUIRE(fixture.Append(partition, Values(1)).ok());
-  CHECK(partition->retention_view().newest_append_ms == start_ms + 10'000);
-  CHECK(partition->SyncForCheckpoint(0)->newest_append_ms == start_ms + 10'000);
+  CHECK(partition->maintenance().retention_view().newest_append_ms == start_ms + 10'000);
+  CHECK(partition->maintenance().SyncForCheckpoint(0)->newest_append_ms == start_ms + 10'000);
   const auto later = fixture.Make(1, {}, {{}, 0, 0, start_ms + 60'000}, 1);
   REQUIRE(fixture.Append(later, Values(1)).ok());
-  CHECK(later->retention_view().newest_append_ms == start_ms + 60'000);
+  CHECK(later->maintenance().retention_view().newest_append_ms == start_ms + 60'000);
 }
 
 TEST_CASE("a timestamp lookup ignores records below the log start offset", "[partition]") {
@@ -240,7 +243,7 @@ TEST_CASE("a timestamp lookup ignores records below the log start offset", "[par
   REQUIRE(fixture.Await({partition, *ticket}).ok());
   REQUIRE(partition->SealAll().ok());
   CHECK(partition->OffsetForTimestamp(50).value() == 0);
-  REQUIRE(partition->SyncForCheckpoint(2).ok());
+  REQUIRE(partition->maintenance().SyncForCheckpoint(2).ok());
   partition->SetLogStart(2);
   CHECK(partition->OffsetForTimestamp(50).value() == 3);
   CHECK(partition->OffsetForTimestamp(40).value() == 2);
@@ -279,9 +282,9 @@ TEST_CASE("records in the tail survive the deletion of the active segment", "[pa
   REQUIRE(fixture.Append(partition, Values(3)).ok());
   REQUIRE(partition->SealAll().ok());
   REQUIRE(fixture.Append(partition, Values(2, 10, 3)).ok());  // in the tail
-  REQUIRE(partition->SyncForCheckpoint(3).ok());
+  REQUIRE(partition->maintenance().SyncForCheckpoint(3).ok());
   partition->SetLogStart(3);
-  REQUIRE(partition->RemoveBelowLogStart().ok());
+  REQUIRE(partition->maintenance().RemoveBelowLogStart().ok());
   CHECK(fixture.Read(partition.get(), 3) == Values(2, 10, 3));
   REQUIRE(partition->SealAll().ok());
   CHECK(fixture.Exists(fixture.SegmentFile(0, 3)));

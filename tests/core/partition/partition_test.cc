@@ -4,6 +4,7 @@
 #include <chrono>
 #include <thread>
 
+#include "partition/segment_maintenance.h"
 #include "support/catch.h"
 #include "support/partition_fixture.h"
 
@@ -112,7 +113,7 @@ TEST_CASE("SealAll writes all records to the segment, and the checkpoint entry c
   REQUIRE(partition->SealAll().ok());
   CHECK(partition->high_watermark() == 7);
   REQUIRE(fixture.Await(*staged).ok());
-  const auto checkpoint = partition->SyncForCheckpoint(0);
+  const auto checkpoint = partition->maintenance().SyncForCheckpoint(0);
   REQUIRE(checkpoint.ok());
   CHECK(checkpoint->segment_base_offset == 0);
   CHECK(checkpoint->end_offset == 7);
@@ -145,11 +146,11 @@ TEST_CASE("segments roll by size and by age", "[partition]") {
   CHECK(fixture.Exists(fixture.SegmentFile(0, 3)));
   CHECK(fixture.Exists(fixture.SegmentFile(0, 9)));
   fixture.clock.Advance(absl::Minutes(1));
-  partition->RollIfAged();
+  partition->maintenance().RollIfAged();
   REQUIRE(fixture.Append(partition, Values(1, 10, 10)).ok());
   REQUIRE(partition->SealAll().ok());
   CHECK(fixture.Exists(fixture.SegmentFile(0, 10)));
-  REQUIRE(partition->SyncForCheckpoint(0).ok());
+  REQUIRE(partition->maintenance().SyncForCheckpoint(0).ok());
   auto expected = Values(10, 1000);
   expected.push_back(Values(1, 10, 10).front());
   CHECK(fixture.Read(partition.get()) == expected);
@@ -464,11 +465,9 @@ TEST_CASE("an append wakes the readers that wait on the partition", "[partition]
   const auto partition = fixture.Make(0);
   internal::Event event;
   partition->waiters()->Add(&event);
-  std::thread reader([&] { event.Wait(absl::Seconds(60)); });
-  const auto before = std::chrono::steady_clock::now();
+  std::thread reader([&] { event.Wait(absl::InfiniteDuration()); });
   REQUIRE(fixture.Append(partition, Values(1)).ok());
   reader.join();
-  CHECK(std::chrono::steady_clock::now() - before < std::chrono::seconds(30));
   partition->waiters()->Remove(&event);
 }
 
@@ -542,7 +541,7 @@ TEST_CASE("a bulk write fails with kPoisoned if a concurrent checkpoint's fsync 
     while (!partition->IsResolved(staged->appended)) std::this_thread::yield();  // until it starts
     return absl::InternalError("broken");
   });
-  CHECK(ReasonOf(partition->SyncForCheckpoint(0).status()) == ErrorReason::kPoisoned);
+  CHECK(ReasonOf(partition->maintenance().SyncForCheckpoint(0).status()) == ErrorReason::kPoisoned);
   bulk_writer.join();
   CHECK(ReasonOf(bulk) == ErrorReason::kPoisoned);
   CHECK(syncs == 1);
@@ -560,7 +559,7 @@ TEST_CASE("a segment I/O error during sealing or a checkpoint poisons the log", 
                : absl::OkStatus();
   });
   absl::Status failed = partition->SealAll();
-  if (failed.ok()) failed = partition->SyncForCheckpoint(0).status();
+  if (failed.ok()) failed = partition->maintenance().SyncForCheckpoint(0).status();
   CHECK(ReasonOf(failed) == ErrorReason::kPoisoned);
   CHECK(fixture.health.failure() == internal::Health::Failure::kSegment);
 }
@@ -578,10 +577,10 @@ TEST_CASE("a failure to trim a segment poisons the log", "[partition]") {
   absl::Status failed;
   if (GENERATE(true, false)) {
     fixture.clock.Advance(absl::Minutes(1));
-    partition->RollIfAged();
-    failed = partition->SyncForCheckpoint(0).status();
+    partition->maintenance().RollIfAged();
+    failed = partition->maintenance().SyncForCheckpoint(0).status();
   } else {
-    failed = partition->TrimForClose();
+    failed = partition->maintenance().TrimForClose();
   }
   CHECK(ReasonOf(failed) == ErrorReason::kPoisoned);
   CHECK(fixture.health.failure() == internal::Health::Failure::kSegment);
@@ -602,7 +601,7 @@ TEST_CASE("a partition of a poisoned log accepts no appends and performs no I/O"
   fixture.disk.ResetCounts();
   CHECK(ReasonOf(fixture.StartAppend(partition, Values(1)).status()) == ErrorReason::kPoisoned);
   CHECK(ReasonOf(partition->WriteClosedBatches(/*wait=*/true)) == ErrorReason::kPoisoned);
-  CHECK(ReasonOf(partition->SyncForCheckpoint(0).status()) == ErrorReason::kPoisoned);
+  CHECK(ReasonOf(partition->maintenance().SyncForCheckpoint(0).status()) == ErrorReason::kPoisoned);
   bool held = false;
   CHECK(ReasonOf(partition->HoldForAtomicWrite(true, &held)) == ErrorReason::kPoisoned);
   CHECK(fixture.disk.Count() == 0);

@@ -3,6 +3,9 @@
 #include <limits>
 #include <thread>
 
+#include "partition/external_writes.h"
+#include "partition/segment_maintenance.h"
+#include "segment/segment.h"
 #include "support/catch.h"
 #include "support/partition_fixture.h"
 
@@ -33,7 +36,7 @@ TEST_CASE("a visible record stays readable while a guest learns of the new owner
 
   for (int round = 0; round < 20; ++round) {
     const auto guest = fixture.Make(0);
-    guest->PublishWritten(before);
+    guest->external().PublishWritten(before);
     std::atomic<bool> is_reading = false;
     absl::Status read;
     std::thread reader([&] {
@@ -45,7 +48,7 @@ TEST_CASE("a visible record stays readable while a guest learns of the new owner
       }
     });
     while (!is_reading) std::this_thread::yield();
-    guest->PublishWritten(after);
+    guest->external().PublishWritten(after);
     reader.join();
     REQUIRE(read.ToString() == "OK");
     CHECK(guest->high_watermark() == owner->high_watermark());
@@ -57,17 +60,18 @@ TEST_CASE("a guest reads the records of a rolled segment from its file", "[parti
   PartitionFixture fixture;
   const auto owner = fixture.Make(0);
   REQUIRE(fixture.Append(owner, {"rolled"}).ok());
-  REQUIRE(owner->BeginSegment().ok());
+  REQUIRE(owner->maintenance().BeginSegment().ok());
   REQUIRE(fixture.Append(owner, {"in the tail"}).ok());
   const auto guest = fixture.Make(0);
   WrittenPartition written = {.leader_epoch = 1, .end_offset = 2};
   for (const auto* const frame : fixture.Frames(0)) written.frames.push_back(*frame);
-  guest->PublishWritten(written);  // both records are now in one batch of the guest's tail
+  guest->external().PublishWritten(
+      written);  // both records are now in one batch of the guest's tail
 
   for (const auto& segment : owner->segments()) {
     written.segments.push_back({segment->name(), segment->next_offset(), segment->end_position()});
   }
-  guest->PublishWritten(written);
+  guest->external().PublishWritten(written);
   internal::FetchCursor cursor;
   std::vector<internal::StoredBatch> batches;
   REQUIRE(guest->Read(0, 1 << 20, &cursor, &batches).ok());
@@ -84,10 +88,10 @@ TEST_CASE("a guest returns no cached record that a recovery has replaced", "[par
     REQUIRE(fixture.Append(owner, {value}).ok());
     REQUIRE(owner->SealAll().ok());
     const auto segment = owner->segments().at(0);
-    guest->PublishWritten({.segments = {{segment->name(), 1, segment->end_position()}},
-                           .leader_epoch = leader_epoch,
-                           .end_offset = 1,
-                           .recovered_upto = 0});
+    guest->external().PublishWritten({.segments = {{segment->name(), 1, segment->end_position()}},
+                                      .leader_epoch = leader_epoch,
+                                      .end_offset = 1,
+                                      .recovered_upto = 0});
     for (int read = 0; read < 3; ++read) {
       CHECK(PartitionFixture::Read(guest.get()) == std::vector{value});
     }

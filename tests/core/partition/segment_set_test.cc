@@ -1,6 +1,7 @@
 #include "partition/segment_set.h"
 
 #include "format/segment_header.h"
+#include "segment/segment.h"
 #include "support/catch.h"
 #include "support/partition_fixture.h"
 

@@ -25,7 +25,7 @@ struct SegmentFixture {
   MemoryFileSystem memory;
   FaultFileSystem disk{&memory};  // the file system that the segment uses
   internal::FileCache files{&disk, 100, 100};
-  internal::Segment::Place place = {"/p", TestIdentity(), 0};
+  internal::SegmentPlace place = {"/p", TestIdentity(), 0};
   const uint64_t seed = TestIdentity().Seed();
   const std::string path = internal::SegmentPath("/p", 0);
 

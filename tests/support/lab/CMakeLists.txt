@@ -7,7 +7,7 @@ add_library(eventlog_lab STATIC
   random_history.cc random_work.cc scenarios.cc shared_facts.cc simulated_disk.cc simulated_file.cc
   simulated_names.cc survivors.cc)
 target_include_directories(eventlog_lab PUBLIC
-  ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/src/components ${PROJECT_SOURCE_DIR}/tests)
+  ${PROJECT_SOURCE_DIR}/src ${EVENTLOG_GROUP_FOLDERS} ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(eventlog_lab PUBLIC
   eventlog_testing eventlog eventlog_compile absl::any_invocable absl::span absl::status
   absl::statusor absl::time eventlog_fmt)

@@ -62,7 +62,7 @@ struct Place {
 struct Campaign {
   const char* name;
   const char* unit;
-  int64_t Stats::*counted;
+  int64_t Stats::* counted;
   // Runs one slice of about a second. Returns the violation, or an empty string.
   std::string (*run)(uint64_t seed, const Place& place, Stats* stats);
 

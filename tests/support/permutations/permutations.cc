@@ -76,7 +76,7 @@ Companions MoveToDisk(LogOptions* options) {
 
 absl::StatusOr<Log> OpenTiny(LogOptions options) {
   const LogTuning defaults;
-  const auto shrink = [&](auto LogTuning::*field, auto least) {
+  const auto shrink = [&](auto LogTuning::* field, auto least) {
     if (options.tuning.*field == defaults.*field) options.tuning.*field = least;
   };
   shrink(&LogTuning::cache_bytes, 0);

@@ -34,7 +34,7 @@ eventlog_package_test("a shared library that links eventlog exports none of its 
   -DPROJECT=shared_library)
 eventlog_package_test("pkg-config provides all dependencies" pkg_config)
 
-# This test compiles the library again, so it runs only in `./dev systems hosts`.
+# This test compiles the library again, so it runs only in `./dev check hosts`.
 set(name "package: FetchContent works with the host's own Abseil")
 add_test(NAME ${name} CONFIGURATIONS systems
   COMMAND ${CMAKE_COMMAND} ${fixed} -DPROJECT=fetch_content

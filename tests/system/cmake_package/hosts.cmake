@@ -1,5 +1,5 @@
 # The host configurations that must work, or fail with a clear message. Each row builds and runs a
-# program in the project host/. `./dev systems hosts` runs all rows, and `./dev test` the QUICK ones.
+# program in the project host/. `./dev check hosts` runs all rows, and `./dev test` the QUICK ones.
 #
 # eventlog_host(<name> [<option>...]):
 #   SUBPROJECT       use FetchContent instead of the installation
@@ -36,7 +36,7 @@ eventlog_host("a file system without RTTI" PROGRAM own_files.cc FLAGS "${unusual
 eventlog_host("C++23, link-time optimization and library assertions"
   FLAGS "-O2 -flto -D_GLIBCXX_ASSERTIONS -D_FORTIFY_SOURCE=3" SET CMAKE_CXX_STANDARD=23)
 eventlog_host("AddressSanitizer" FLAGS -fsanitize=address,undefined)
-eventlog_host("clang" SET CMAKE_CXX_COMPILER=clang++-14)
+eventlog_host("clang" SET CMAKE_CXX_COMPILER=clang++-19)
 eventlog_host("the macros of Qt and the C library, and its own operators" PROGRAM macros.cc
   SET HOST_LINKS=streams)
 eventlog_host("its own Asio" PROGRAM own_asio.cc FLAGS -DASIO_DISABLE_EPOLL SET HOST_LINKS=kafka)
@@ -53,7 +53,7 @@ eventlog_host("every unusual setting, with the Kafka server" SUBPROJECT PROGRAM 
   SET HOST_LINKS=kafka HOST_HAS_SAME_HEADER_NAMES=ON EVENTLOG_BUILD_KAFKA=ON CMAKE_UNITY_BUILD=ON
       BUILD_SHARED_LIBS=ON CMAKE_CXX_STANDARD=17 CMAKE_CXX_EXTENSIONS=OFF)
 eventlog_host("clang, C++23 and the debug mode of libstdc++" SUBPROJECT PROGRAM own_files.cc
-  FLAGS -D_GLIBCXX_DEBUG SET CMAKE_CXX_COMPILER=clang++-14 CMAKE_CXX_STANDARD=23)
+  FLAGS -D_GLIBCXX_DEBUG SET CMAKE_CXX_COMPILER=clang++-19 CMAKE_CXX_STANDARD=23)
 eventlog_host("no dependency, and an unused old Abseil" SUBPROJECT SET HOST_ABSEIL=old
   HOST_SOURCES=ON CMAKE_DISABLE_FIND_PACKAGE_fmt=ON CMAKE_DISABLE_FIND_PACKAGE_xxHash=ON
   CMAKE_DISABLE_FIND_PACKAGE_LZ4=ON)

@@ -7,6 +7,7 @@
 #include "support/environment.h"
 #include "support/lab/ext4_power_loss.h"
 #include "support/lab/forgetful_files.h"
+#include "support/skip.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -19,10 +20,7 @@ TEST_CASE("power loss on ext4 loses no acknowledged record and invents no record
                           .seed = FromEnvironment("EVENTLOG_EXT4_SEED", 1),
                           .cuts = static_cast<int64_t>(FromEnvironment("EVENTLOG_EXT4_CUTS", 30))},
                          &stats);
-  if (!stats.possible) {
-    WARN("skipped: " << wrong);
-    return;
-  }
+  if (!stats.possible) return test::Skip(wrong);
   CHECK(wrong == "");
   WARN(fmt::format("{} power losses, {} of them during a recovery, {} records checked", stats.cuts,
                    stats.in_recovery, stats.records_verified));
@@ -38,10 +36,7 @@ TEST_CASE("the ext4 power-loss test detects omitted fsyncs", "[crash]") {
   Ext4Stats stats;
   const std::string wrong =
       RunExt4PowerLosses({.directory = directory.path(), .cuts = 200, .files = &files}, &stats);
-  if (!stats.possible) {
-    WARN("skipped: " << wrong);
-    return;
-  }
+  if (!stats.possible) return test::Skip(wrong);
   CHECK(wrong != "");
 }
 

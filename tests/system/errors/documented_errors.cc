@@ -8,14 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include "checks/tidy/outline.h"
 #include "checks/tidy/source.h"
 #include "support/log_files.h"
 
 namespace eventlog::test {
 namespace {
-
-using tidy::Item;
 
 constexpr std::array<const char*, 14> kCodes = {
     "InvalidArgument",    "NotFound",          "AlreadyExists",    "OutOfRange", "Aborted",
@@ -49,21 +46,28 @@ class Reader {
   }
 
  private:
+  // Finds the public functions that return a status, by the layout that clang-format gives them.
   void ReadHeader(const std::string& text) {
+    static const std::regex type(R"((?:class|struct) (\w+).*\{)");
+    static const std::regex function(
+        R"((?:  )?(?:\[\[nodiscard\]\] )?(static )?absl::Status[^(=;]*?(\w+)\(.*)");
     const std::vector<std::string_view> lines = tidy::Lines(text);
-    const auto items = tidy::Outline(tidy::WithoutDirectives(tidy::SplitSource(text).code));
-    for (const Item& item : items) {
-      const std::string name = tidy::NameOfFunction(item);
-      if (name.empty() || item.access == Item::Access::kHidden) continue;
-      if (item.head.find("absl::Status") == std::string::npos) continue;
-      const Item& scope = items[static_cast<std::size_t>(item.parent)];
-      const bool method = scope.kind == Item::Kind::kType;
-      const std::string owner = method ? tidy::NameOfScope(scope) + "::" : "";
-      const std::string comment = tidy::CommentAbove(lines, item.first_line);
-      Note(owner + name, comment);
-      NoteReferences(owner, name, comment);
-      if (method && item.head.find("static ") == std::string::npos) {
-        NoteClass(owner, name, tidy::CommentAbove(lines, scope.first_line));
+    std::string owner;
+    std::string class_comment;
+    bool is_public = true;
+    for (std::size_t at = 0; at + 1 < lines.size(); ++at) {
+      const std::string line(lines[at]);
+      const std::string two_lines = line + " " + std::string(lines[at + 1]);
+      const std::string comment = tidy::CommentAbove(lines, static_cast<int>(at) + 1);
+      if (line == " private:" || line == "};") is_public = line == "};";
+      if (line == "};") owner.clear();
+      if (std::smatch found; std::regex_match(line, found, type)) {
+        owner = found.str(1) + "::";
+        class_comment = comment;
+      } else if (is_public && !line.empty() && std::regex_match(two_lines, found, function)) {
+        Note(owner + found.str(2), comment);
+        NoteReferences(owner, found[2], comment);
+        if (!owner.empty() && !found[1].matched) NoteClass(owner, found[2], class_comment);
       }
     }
   }

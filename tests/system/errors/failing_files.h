@@ -19,7 +19,7 @@ Number SizeOf(const absl::StatusOr<T>& list) {
   return list.ok() ? Number(std::ssize(*list)) : list.status();
 }
 template <typename T, typename Field>
-Number FieldOf(const absl::StatusOr<T>& result, Field T::*field) {
+Number FieldOf(const absl::StatusOr<T>& result, Field T::* field) {
   return result.ok() ? Number(static_cast<int64_t>(*result.*field)) : result.status();
 }
 

@@ -92,10 +92,7 @@ std::vector<std::pair<std::string, Call>> Writers() {
            [](Handles* h) { return h->log.Write(WriteBatch().Append(h->topic, {.value = "v"})); }},
           {"Log::AlterOffsets", [](Handles* h) { return h->log.AlterOffsets("h", offsets); }},
           {"Log::DeleteGroup", [](Handles* h) { return h->log.DeleteGroup("g"); }},
-          {"Log::HoldRecords",
-           [](Handles* h) {
-             return h->log.HoldRecords({"h", {"t"}});
-           }},
+          {"Log::HoldRecords", [](Handles* h) { return h->log.HoldRecords({"h", {"t"}}); }},
           {"Topic::Append", [](Handles* h) { return h->topic.Append({.value = "v"}).status(); }},
           {"Topic::AppendAll", [](Handles* h) { return h->topic.AppendAll({{.value = "v"}}); }},
           {"Topic::DeleteRecords", [](Handles* h) { return h->topic.DeleteRecords(0, 1); }},

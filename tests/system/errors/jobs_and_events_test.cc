@@ -110,9 +110,9 @@ struct Shop {
 };
 
 using ShopCall = NamedCall<Shop>;
-#define SHOP_CALL(...)                                              \
-  ShopCall {                                                        \
-#__VA_ARGS__, [](Shop & shop) -> Number { return __VA_ARGS__; } \
+#define SHOP_CALL(...)                                             \
+  ShopCall {                                                       \
+    #__VA_ARGS__, [](Shop& shop) -> Number { return __VA_ARGS__; } \
   }
 
 std::vector<ShopCall> Reads() {

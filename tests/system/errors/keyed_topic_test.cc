@@ -70,9 +70,9 @@ struct Prices {
   int64_t version = 0;
 };
 
-#define PRICES_CALL(...)                                                \
-  NamedCall<Prices> {                                                   \
-#__VA_ARGS__, [](Prices & prices) -> Number { return __VA_ARGS__; } \
+#define PRICES_CALL(...)                                               \
+  NamedCall<Prices> {                                                  \
+    #__VA_ARGS__, [](Prices& prices) -> Number { return __VA_ARGS__; } \
   }
 
 TEST_CASE("a lookup in a topic returns an I/O error or the correct result", "[errors]") {

@@ -92,9 +92,7 @@ void ExpectOfRecords(ObservedErrors* errors) {
         {"Topic::Append",
          [](const Topic& to, const ProducerRecord& record) { return to.Append(record).status(); }},
         {"Topic::AppendAll",
-         [](const Topic& to, const ProducerRecord& record) {
-           return to.AppendAll({&record, 1});
-         }},
+         [](const Topic& to, const ProducerRecord& record) { return to.AppendAll({&record, 1}); }},
         {"Log::Write",
          [&](const Topic& to, const ProducerRecord& record) {
            return log.Write(WriteBatch().Append(to, record));

@@ -35,7 +35,7 @@ if(EVENTLOG_BUILD_KAFKA)
     kafka_state.cc protobuf_schema.cc record_lines.cc event_line.cc short_text.cc)
   # The fuzzers are built without the CLI.
   foreach(source duration_arg.cc event_json.cc offset_arg.cc)
-    list(APPEND shared ${PROJECT_SOURCE_DIR}/src/components/cli/${source})
+    list(APPEND shared ${PROJECT_SOURCE_DIR}/src/cli/${source})
   endforeach()
   list(APPEND corpus kafka_seeds.cc)
   set_property(SOURCE corpus.cc APPEND PROPERTY COMPILE_DEFINITIONS EVENTLOG_FUZZ_KAFKA)
@@ -77,7 +77,7 @@ endif()
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/fuzz)
 add_library(eventlog_fuzz STATIC ${shared} driver.cc)
 target_include_directories(eventlog_fuzz PUBLIC
-  ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/src/components ${PROJECT_SOURCE_DIR}/tests)
+  ${PROJECT_SOURCE_DIR}/src ${EVENTLOG_GROUP_FOLDERS} ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(eventlog_fuzz PUBLIC
   ${components} eventlog_replication eventlog_testing eventlog eventlog_compile
   eventlog_fmt eventlog_xxhash)

@@ -1,12 +1,12 @@
 // Input: two Avro schemas, separated by a NUL. A schema must be compatible with itself,
 // unless it is too deep or a field has the name of another field as an alias. The text of a valid
 // schema must parse to the same schema. The second part is also decoded as data of the first.
-#include "kafka/registry/avro_schema.h"
+#include "test_broker/registry/avro_schema.h"
 
 #include "absl/strings/match.h"
-#include "kafka/fixtures/avro_datum.h"
-#include "kafka/registry/avro_resolution.h"
 #include "system/fuzz/target.h"
+#include "test_broker/fixtures/avro_datum.h"
+#include "test_broker/registry/avro_resolution.h"
 
 namespace eventlog::test {
 

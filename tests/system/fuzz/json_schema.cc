@@ -1,8 +1,8 @@
 // Input: two JSON Schemas, separated by a NUL. Each can refer to the other as "other". A schema
 // must not be incompatible with itself.
-#include "kafka/registry/json_schema_compatibility.h"
-#include "kafka/registry/json_schema_parser.h"
 #include "system/fuzz/target.h"
+#include "test_broker/registry/json_schema_compatibility.h"
+#include "test_broker/registry/json_schema_parser.h"
 
 namespace eventlog::test {
 

@@ -14,6 +14,7 @@
 #include "net/loop.h"
 #include "system/fuzz/bytes.h"
 #include "system/fuzz/target.h"
+#include "test_broker/clients/interceptor.h"
 
 namespace eventlog::test {
 namespace {
@@ -59,8 +60,10 @@ FUZZ_TARGET(kafka_session) {
   brokers.Add(0, 9092);
   brokers.Add(0, 9093);
   kafka::Faults faults;
+  kafka::Interceptor* interceptor = nullptr;
   kafka::RequestHandler handler(internal::HandleAccess::State(log), &loop,
-                                *internal::EventFd::Create(), {}, &brokers, &faults);
+                                *internal::EventFd::Create(), {}, &brokers,
+                                kafka::Interceptor::Hooks(&faults, &interceptor));
   bool has_answers = false;
   while (!input.empty()) {
     const kafka::Api& api = kafka::kApis[Take<uint8_t>(&input) % std::size(kafka::kApis)];

@@ -4,9 +4,9 @@
 #include <string>
 
 #include "absl/strings/escaping.h"
-#include "kafka/registry/protobuf_compatibility.h"
-#include "kafka/registry/protobuf_parser.h"
 #include "system/fuzz/target.h"
+#include "test_broker/registry/protobuf_compatibility.h"
+#include "test_broker/registry/protobuf_parser.h"
 
 namespace eventlog::test {
 namespace {

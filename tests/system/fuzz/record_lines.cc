@@ -5,9 +5,9 @@
 
 #include "client/handle_access.h"
 #include "eventlog/log.h"
-#include "kafka/fixtures/fixture_loader.h"
-#include "kafka/fixtures/fixture_saver.h"
 #include "system/fuzz/target.h"
+#include "test_broker/fixtures/fixture_loader.h"
+#include "test_broker/fixtures/fixture_saver.h"
 
 namespace eventlog::test {
 namespace {

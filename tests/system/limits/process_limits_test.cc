@@ -12,6 +12,7 @@
 #include "support/child_report.h"
 #include "support/deny_system_call.h"
 #include "support/no_threads.h"
+#include "support/skip.h"
 #include "support/temp_dir.h"
 #include "system/limits/limited_log.h"
 
@@ -119,10 +120,7 @@ TEST_CASE("the files of many logs leave the descriptors that select can use to t
   constexpr rlim_t kLimit = 4096;
   rlimit limit;
   REQUIRE(getrlimit(RLIMIT_NOFILE, &limit) == 0);
-  if (limit.rlim_max < kLimit) {
-    WARN("the descriptor limit is too low: skipped");
-    return;
-  }
+  if (limit.rlim_max < kLimit) return test::Skip("the descriptor limit is too low");
   const auto [count, partitions] = GENERATE(table<int, int32_t>({{2, 600}, {40, 1}}));
   const TempDir directory;
   CHECK(ReportOfChild([&, logs = count, width = partitions]() -> std::string {

@@ -5,6 +5,7 @@
 
 #include "support/catch.h"
 #include "support/child_report.h"
+#include "support/skip.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -23,10 +24,7 @@ void OnSmallDisk(const std::string& file_system, Body body, int mebibytes = 6) {
     return MountSmallDisk(directory.path(), file_system, mebibytes) ? body(directory.path())
                                                                     : std::string(kSkipped);
   });
-  if (report == kSkipped) {
-    WARN(file_system << " " << report << ": skipped");
-    return;
-  }
+  if (report == kSkipped) return test::Skip(std::string(file_system) + " " + report);
   CHECK(report == "");
 }
 

@@ -51,7 +51,7 @@ foreach(python IN LISTS EVENTLOG_PYTHON)
       set(configurations CONFIGURATIONS torture)
     endif()
     add_test(NAME "python ${version}: ${file}" ${configurations}
-      COMMAND ${python} -m pytest -q ${file}
+      COMMAND ${python} -m pytest -q -rfEs ${file}
       WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     # pytest exits with 5 if a whole file is skipped, because this Python lacks a library.
     set_tests_properties("python ${version}: ${file}" PROPERTIES SKIP_RETURN_CODE 5
@@ -66,7 +66,7 @@ if(EVENTLOG_PYTHON AND NOT EVENTLOG_SANITIZE)
   file(GLOB contracts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} contract_*.py)
   foreach(file ${contracts} aws_identities.py event_store_faults.py outbox_faults.py
                serve_restarts.py source_package.py type_checkers.py with_cli.py)
-    add_test(NAME "python: ${file}" COMMAND ${first} -m pytest -q ${file}
+    add_test(NAME "python: ${file}" COMMAND ${first} -m pytest -q -rfEs ${file}
       WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties("python: ${file}" PROPERTIES
       LABELS python TIMEOUT ${eventlog_test_seconds} ENVIRONMENT "${environment}")

@@ -1,7 +1,9 @@
 import os
+import re
 import shutil
+import sysconfig
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from pathlib import Path
 
 import pytest
@@ -17,6 +19,26 @@ def pytest_configure(config: pytest.Config) -> None:
     if config.option.basetemp is None:
         config.option.basetemp = tempfile.mkdtemp(prefix="eventlog-")
         config.add_cleanup(lambda: shutil.rmtree(config.option.basetemp, ignore_errors=True))
+
+
+def forbid_skip(report: pytest.TestReport | pytest.CollectReport) -> None:
+    """In CI, a test may lack only an optional server, or a library that has no free-threaded build."""
+    if not report.skipped or os.environ.get("EVENTLOG_NO_SKIPS") != "1" or sysconfig.get_config_var("Py_GIL_DISABLED"):
+        return
+    if not re.search("needs (PostgreSQL|PgBouncer|Windows)|only for", str(report.longrepr)):
+        report.outcome, report.longrepr = "failed", str(report.longrepr)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    forbid_skip(report := (yield))
+    return report
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_make_collect_report() -> Generator[None, pytest.CollectReport, pytest.CollectReport]:
+    forbid_skip(report := (yield))
+    return report
 
 
 @pytest.fixture

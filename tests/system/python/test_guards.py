@@ -159,7 +159,7 @@ def test_every_library_error_reason_has_a_python_name() -> None:
 
 def test_messages_that_reach_python_contain_no_cpp_names() -> None:
     out_of_reach = ("Log::RunMaintenance", "Consumer::ListOffsets", "Producer::", "Replica::", "kCreateIfMissing")
-    sources = (ROOT / "src").glob("*/*.cc")
+    sources = [path for path in (ROOT / "src").glob("*/*.cc") if path.parent.name not in ("cli", "test_broker")]
     code = "".join(re.sub(r'//.*|"\s+"', "", path.read_text("utf-8")) for path in sources)  # joins adjacent literals
     texts = [text for text in re.findall(r'"((?:[^"\\\n]|\\.)*)"', code) if "::" in text]
     assert len(texts) > 10

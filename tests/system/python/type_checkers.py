@@ -14,8 +14,8 @@ from processes import ROOT
 
 @pytest.mark.parametrize("checker", ["mypy", "pyright"])
 def test_a_wrong_event_class_or_handler_is_a_type_error(checker: str, tmp_path: Path) -> None:
-    if checker == "pyright" and not shutil.which("pyright"):
-        pytest.skip("needs pyright")
+    if checker == "pyright" and not shutil.which("node"):
+        pytest.skip("needs Node.js")
     source = Path(__file__).with_name("planted_type_errors.py").read_text().replace("  # type: ignore", "")
     (tmp_path / "planted.py").write_text(source)
     package = str(ROOT / "packages/python-library")
@@ -23,7 +23,7 @@ def test_a_wrong_event_class_or_handler_is_a_type_error(checker: str, tmp_path: 
     # Without the installed packages, mypy need not analyze Django and SQLAlchemy.
     mypy = [sys.executable, "-m", "mypy", "--strict", "--follow-imports=silent", "--no-site-packages"]
     output = subprocess.run(
-        [*(mypy if checker == "mypy" else ["pyright"]), "planted.py"],
+        [*(mypy if checker == "mypy" else [sys.executable, "-m", "pyright"]), "planted.py"],
         cwd=tmp_path,
         env=os.environ | {"MYPYPATH": package},
         capture_output=True,

@@ -211,7 +211,7 @@ TEST_CASE("a log with one durable record uses at most 1 MiB of disk", "[scenario
   const auto bytes_on_disk = [&] {
     int64_t bytes = 0;
     for (const auto& entry : std::filesystem::recursive_directory_iterator(place.directory())) {
-      struct stat found {};
+      struct stat found{};
       REQUIRE(stat(entry.path().c_str(), &found) == 0);
       bytes += int64_t{found.st_blocks} * 512;
     }

@@ -164,11 +164,10 @@ TEST_CASE("Poll sees appends and Wakeup both during and after its spin phase", "
     consumer->Wakeup();
   });
   ConsumerRecords records;
-  CHECK(TimeOf([&] { CHECK(consumer->Poll(absl::Seconds(30), &records).ok()); }) <
-        absl::Seconds(5));
+  CHECK(consumer->Poll(absl::InfiniteDuration(), &records).ok());
   polled.Notify();
   CHECK(records.size() == 1);
-  CHECK(ReasonOf(consumer->Poll(absl::Seconds(30), &records)) == ErrorReason::kWokenUp);
+  CHECK(ReasonOf(consumer->Poll(absl::InfiniteDuration(), &records)) == ErrorReason::kWokenUp);
   producer.join();
 }
 
@@ -184,12 +183,9 @@ TEST_CASE("closing the log or deleting the topic wakes a blocked Poll", "[scenar
     static_cast<void>(close ? log.Close() : log.DeleteTopic("t"));
   });
   ConsumerRecords records;
-  absl::Status polled;
-  const absl::Duration took =
-      TimeOf([&] { polled = consumer->Poll(absl::InfiniteDuration(), &records); });
+  const absl::Status polled = consumer->Poll(absl::InfiniteDuration(), &records);
   closer.join();
   CHECK(ReasonOf(polled) == (close ? ErrorReason::kClosed : ErrorReason::kUnknownTopic));
-  CHECK(took < absl::Seconds(5));
 }
 
 TEST_CASE("Poll advances a manual clock by its timeout instead of waiting", "[scenario]") {

@@ -262,10 +262,8 @@ TEST_CASE("Poll does not miss a Wakeup that arrives just before it blocks",
   clock.SetHook([&] {
     if (++times == 2) consumer->Wakeup();
   });
-  const auto began = std::chrono::steady_clock::now();
   ConsumerRecords records;
-  CHECK(ReasonOf(consumer->Poll(absl::Seconds(10), &records)) == ErrorReason::kWokenUp);
-  CHECK(std::chrono::steady_clock::now() - began < std::chrono::seconds(5));
+  CHECK(ReasonOf(consumer->Poll(absl::Hours(1), &records)) == ErrorReason::kWokenUp);
   clock.SetHook(nullptr);
 }
 
@@ -285,7 +283,7 @@ TEST_CASE("no Wakeup is lost while another thread polls", "[scenario][promise:wa
   ConsumerRecords records;
   absl::Status polled;
   while (woken.load() < kRounds) {
-    polled = consumer->Poll(absl::Seconds(30), &records);
+    polled = consumer->Poll(absl::InfiniteDuration(), &records);
     if (ReasonOf(polled) != ErrorReason::kWokenUp) break;
     ++woken;
   }

@@ -70,7 +70,7 @@ class Compacted {
   Log* const log_;
   const Topic topic_;
   std::atomic<bool> stopped_{false};
-  std::array<std::atomic<int64_t>, std::size_t{kWriters}* kKeys> acknowledged_ = {};
+  std::array<std::atomic<int64_t>, std::size_t{kWriters} * kKeys> acknowledged_ = {};
   std::atomic<int64_t> written_{0};
   std::mutex mutex_;
   std::string wrong_;  // the first failure

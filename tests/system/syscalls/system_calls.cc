@@ -240,19 +240,16 @@ ssize_t __wrap_pwritev(int fd, const iovec* pieces, int count, off_t offset) {
 }
 
 int __wrap_fdatasync(int fd) {
-  return CallWithFault(
-      "fdatasync", [&] { return __real_fdatasync(fd); }, fd);
+  return CallWithFault("fdatasync", [&] { return __real_fdatasync(fd); }, fd);
 }
 int __wrap_fsync(int fd) {
-  return CallWithFault(
-      "fsync", [&] { return __real_fsync(fd); }, fd);
+  return CallWithFault("fsync", [&] { return __real_fsync(fd); }, fd);
 }
 int __wrap_fallocate(int fd, int mode, off_t offset, off_t bytes) {
   return CallWithFault("fallocate", [&] { return __real_fallocate(fd, mode, offset, bytes); });
 }
 int __wrap_ftruncate(int fd, off_t bytes) {
-  return CallWithFault(
-      "ftruncate", [&] { return __real_ftruncate(fd, bytes); }, fd);
+  return CallWithFault("ftruncate", [&] { return __real_ftruncate(fd, bytes); }, fd);
 }
 int __wrap_fstat(int fd, struct stat* status) {
   return CallWithFault("fstat", [&] { return __real_fstat(fd, status); });

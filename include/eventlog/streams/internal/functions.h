@@ -25,8 +25,9 @@ struct OwnedType {
   using type = std::remove_cvref_t<T>;
 };
 template <typename T>
-requires(std::convertible_to<T, std::string_view> || std::same_as<T, absl::string_view>) &&
-    (!std::same_as<std::remove_cvref_t<T>, std::string>)struct OwnedType<T> {
+  requires(std::convertible_to<T, std::string_view> || std::same_as<T, absl::string_view>) &&
+          (!std::same_as<std::remove_cvref_t<T>, std::string>)
+struct OwnedType<T> {
   using type = std::string;
 };
 template <typename T>
@@ -50,7 +51,7 @@ struct ParametersOf {
   using type = std::tuple<>;
 };
 template <typename F>
-requires requires { typename std::type_identity<decltype(&F::operator())>; }
+  requires requires { typename std::type_identity<decltype(&F::operator())>; }
 struct ParametersOf<F> : ParametersOf<decltype(&F::operator())> {};
 template <typename R, typename... P>
 struct ParametersOf<R (*)(P...)> {
@@ -84,12 +85,12 @@ struct ValueParameter<F, std::tuple<Before...>, std::tuple<After...>> {
   };
   // Operators derive their types from a call with a V, so both calls must have one result type.
   template <typename V>
-  static constexpr bool kAcceptsOptional = requires(const F& f, const std::optional<V>& value,
-                                                    Before... before, After... after) {
-    {
-      f(before..., value, after...)
-      } -> std::same_as<std::invoke_result_t<const F&, Before..., const V&, After...>>;
-  };
+  static constexpr bool kAcceptsOptional =
+      requires(const F& f, const std::optional<V>& value, Before... before, After... after) {
+        {
+          f(before..., value, after...)
+        } -> std::same_as<std::invoke_result_t<const F&, Before..., const V&, After...>>;
+      };
 
   template <typename V>
   static constexpr bool IsOptional() {
@@ -123,8 +124,8 @@ inline constexpr bool kTakesDeletions = kTakesDeletionsBetween<
 // Whether a nullopt that such a function returns is a tombstone. The std::optional that a generic
 // lambda returns is an ordinary value, and applications depend on that type of the output stream.
 template <typename F, typename K, typename V>
-inline constexpr bool kReturnsDeletions = (std::tuple_size_v<typename ParametersOf<F>::type> != 0 &&
-                                           kTakesDeletions<F, K, V>);
+inline constexpr bool kReturnsDeletions =
+    (std::tuple_size_v<typename ParametersOf<F>::type> != 0 && kTakesDeletions<F, K, V>);
 
 // Whether the item is a tombstone that `F` is not called for.
 template <typename F, typename K, typename V>
@@ -176,12 +177,13 @@ struct ResultOf {
   using type = void;
 };
 template <typename F, typename K, typename V>
-requires TakesValue<F, K, V>
+  requires TakesValue<F, K, V>
 struct ResultOf<F, K, V> {
   using type = std::invoke_result_t<const F&, const V&>;
 };
 template <typename F, typename K, typename V>
-requires(!TakesValue<F, K, V>) && TakesKeyAndValue<F, K, V> struct ResultOf<F, K, V> {
+  requires(!TakesValue<F, K, V>) && TakesKeyAndValue<F, K, V>
+struct ResultOf<F, K, V> {
   using type = std::invoke_result_t<const F&, const K&, const V&>;
 };
 
@@ -218,20 +220,21 @@ absl::StatusOr<T> Call(const F& f, const Item& item) {
 // For functions with one more argument: the aggregate so far, or the other side of a join.
 template <typename F, typename K, typename V, typename Other>
 concept TakesOther = std::invocable<const F&, const V&, Other> ||
-    std::invocable<const F&, const K&, const V&, Other>;
+                     std::invocable<const F&, const K&, const V&, Other>;
 
 template <typename F, typename K, typename V, typename Other>
 struct ResultWith {
   using type = void;
 };
 template <typename F, typename K, typename V, typename Other>
-requires std::invocable<const F&, const V&, Other>
+  requires std::invocable<const F&, const V&, Other>
 struct ResultWith<F, K, V, Other> {
   using type = std::invoke_result_t<const F&, const V&, Other>;
 };
 template <typename F, typename K, typename V, typename Other>
-requires(!std::invocable<const F&, const V&, Other>) &&
-    std::invocable<const F&, const K&, const V&, Other> struct ResultWith<F, K, V, Other> {
+  requires(!std::invocable<const F&, const V&, Other>) &&
+          std::invocable<const F&, const K&, const V&, Other>
+struct ResultWith<F, K, V, Other> {
   using type = std::invoke_result_t<const F&, const K&, const V&, Other>;
 };
 

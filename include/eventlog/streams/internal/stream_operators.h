@@ -70,8 +70,7 @@ auto KStream<K, V>::Branch(F... f) const {
     };
     return [&]<std::size_t... kBranch>(std::index_sequence<kBranch...>) {
       return std::array<KStream, kBranches>{make(kBranch)...};
-    }
-    (std::make_index_sequence<kBranches>());
+    }(std::make_index_sequence<kBranches>());
   }
 }
 
@@ -234,7 +233,8 @@ void KStream<K, V>::To(const std::string& topic) const {
 
 template <typename K, typename V>
 template <typename F>
-requires(!std::convertible_to<F, std::string>) void KStream<K, V>::To(F f) const {
+  requires(!std::convertible_to<F, std::string>)
+void KStream<K, V>::To(F f) const {
   using namespace streams_internal;  // NOLINT(build/namespaces)
   static_assert(Serializable<K> && Serializable<V>, "the key or the value has no Serde");
   if constexpr (CheckFunction<F, K, V>() && Serializable<K> && Serializable<V>) {

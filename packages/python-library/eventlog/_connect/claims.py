@@ -1,6 +1,6 @@
 """The table `eventlog_owners`, which names the log that a position in a database belongs to.
 
-src/components/connect/claim.cc makes the same decisions.
+src/features/connect/claim.cc makes the same decisions.
 """
 
 import os

@@ -1,7 +1,7 @@
 """Relays the outbox table in PostgreSQL, which is a queue: the relay deletes the rows that the log has stored.
 
 A position is the last batch, "NUMBER IDS TOKENS", so that its rows can still be deleted after a crash. The database
-also stores the number, and a mismatch reveals that one of the two was restored. src/components/connect/postgres
+also stores the number, and a mismatch reveals that one of the two was restored. src/features/connect/postgres
 explains the trigger that orders the rows.
 """
 

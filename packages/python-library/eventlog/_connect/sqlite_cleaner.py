@@ -1,6 +1,6 @@
 """Deletes the relayed rows of an SQLite outbox if the application's appends do not.
 
-src/components/connect/sqlite/outbox_cleaner.cc makes the same decisions.
+src/features/connect/sqlite/outbox_cleaner.cc makes the same decisions.
 """
 
 import math

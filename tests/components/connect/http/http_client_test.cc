@@ -39,9 +39,8 @@ TEST_CASE("HttpClient uses the proxy from the environment only on request", "[ht
   const test::MockServer proxy([](const test::MockServer::Request& request) {
     return test::MockServer::Response{200, "for " + request.target};
   });
-  const test::MockServer server([](const auto& /*request*/) {
-    return test::MockServer::Response{200, "itself"};
-  });
+  const test::MockServer server(
+      [](const auto& /*request*/) { return test::MockServer::Response{200, "itself"}; });
   for (const char* const name : {"no_proxy", "NO_PROXY"}) unsetenv(name);
   setenv("http_proxy", proxy.url().c_str(), 1);
   const HttpCall call = {"GET", server.url() + "/a"};

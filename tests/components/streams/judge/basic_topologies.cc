@@ -44,9 +44,7 @@ void UseDeletions(const Inputs& in) {
         return std::vector<std::pair<Text, Value>>{{name(value), value}, {"every", turn(value)}};
       })
       .To("flat-map-all");
-  in.left.FlatMapValues([=](const Value& value) {
-           return std::vector<Value>{value, turn(value)};
-         })
+  in.left.FlatMapValues([=](const Value& value) { return std::vector<Value>{value, turn(value)}; })
       .To("flat-map-values-all");
   const auto [gone, rest] = in.left.Branch([](const Value& value) { return !value.has_value(); });
   gone.To("branch-gone");

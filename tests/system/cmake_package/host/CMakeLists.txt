@@ -3,7 +3,7 @@ cmake_minimum_required(VERSION 3.25)
 project(host LANGUAGES CXX)
 include(FetchContent)
 
-set(sources ${EVENTLOG_SOURCE}/build-sdk/sources)  # made by `./dev systems hosts`
+set(sources ${EVENTLOG_SOURCE}/build-sdk/sources)  # made by `./dev check hosts`
 if(HOST_SOURCES)
   include(${sources}/sources.cmake)
 endif()

@@ -161,7 +161,8 @@ class KafkaTransactions final : public KafkaWorkload {
   SeriesReader second_{&facts_.series[0], kTopics[1]};
 };
 
-// A consumer must begin at the group's committed offset, and read on without a gap.
+// A consumer must begin at the group's committed offset, and read on without a gap. It is a static
+// member, so that it need not wait for the session of a killed predecessor.
 class KafkaGroups final : public KafkaWorkload {
  public:
   using KafkaWorkload::KafkaWorkload;
@@ -177,6 +178,7 @@ class KafkaGroups final : public KafkaWorkload {
     least_start_ = is_current() ? committed_.load() : 0;
     next_.reset();
     EVENTLOG_RETURN_IF_ERROR(NewClient(RD_KAFKA_CONSUMER, {{"group.id", "consumers"},
+                                                           {"group.instance.id", "only"},
                                                            {"auto.offset.reset", "earliest"},
                                                            {"enable.auto.commit", "false"},
                                                            {"fetch.wait.max.ms", "20"}}));

@@ -28,7 +28,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Provides the sockets for broker.wasm, which Chicory has compiled to classes, and serves them on a
- * thread of this JVM. src/components/wasm/exports.cc describes the functions that it calls.
+ * thread of this JVM. src/test_broker/wasm/exports.cc describes the functions that it calls.
  */
 final class WasmHost implements Server {
   private static final String HOST = "127.0.0.1";

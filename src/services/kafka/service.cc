@@ -1,0 +1,228 @@
+#include "kafka/service.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <utility>
+
+#include "base/error.h"
+#include "catalog/topic_config.h"
+#include "engine/call.h"
+#include "engine/offsets/group_offsets.h"
+#include "kafka/http/events.h"
+#include "kafka/http/json.h"
+#include "kafka/http/metrics.h"
+#include "net/address.h"
+
+namespace eventlog::inline v1::kafka {
+namespace {
+
+// Maximum size of a request, as in Kafka.
+constexpr std::size_t kMaxFrameBytes = std::size_t{100} << 20;
+// With the 64 MiB that Records allows for decompressed batches, requests use 256 MiB.
+constexpr std::size_t kMaxMemoryBytes = std::size_t{192} << 20;
+constexpr absl::Duration kMaxIdle = absl::Minutes(10);  // idle connection timeout, as in Kafka
+constexpr absl::Duration kMaxLogin = absl::Seconds(10);
+
+// Parses and validates the listen addresses.
+absl::StatusOr<std::vector<net::Address>> AddressesOf(const KafkaServerOptions& options) {
+  std::vector<std::string> texts = {options.listen};
+  for (const KafkaListener& more : options.more_listeners) texts.push_back(more.listen);
+  std::vector<net::Address> addresses;
+  for (const std::string& text : texts) {
+    EVENTLOG_ASSIGN_OR_RETURN(addresses.emplace_back(), net::ParseAddress(text));
+    EVENTLOG_RETURN_IF_ERROR(net::CheckProtected(
+        addresses.back(), options.tls, options.insecure_plaintext, "read and write the log"));
+  }
+  return addresses;
+}
+
+// Fails the first request of a connection, so that the client's log shows a reason.
+std::optional<net::Answer> RefuseStranger(std::string_view frame) {
+  std::optional<net::Answer> answer;
+  Exchange exchange({}, {frame},
+                    [&](std::optional<net::Answer> sent) { answer = std::move(sent); });
+  if (!exchange.Open()) exchange.UseOldestVersion();
+  ApiVersionsResponse response;
+  response.error_code = ErrorCode::kClusterAuthorizationFailed;
+  if (exchange.api().key == api::kApiVersions.key) exchange.Answer(std::move(response));
+  return answer;
+}
+
+absl::Status CheckServerOptions(const KafkaServerOptions& options) {
+  if (options.num_partitions < 1 || options.num_partitions > internal::kMaxPartitions) {
+    return internal::MakeError(ErrorReason::kInvalidOption,
+                               "num_partitions is " + std::to_string(options.num_partitions) +
+                                   "; it must be 1 to " + std::to_string(internal::kMaxPartitions));
+  }
+  if (options.max_memory_bytes < 1) {
+    return internal::MakeError(ErrorReason::kInvalidOption, "max_memory_bytes must be positive");
+  }
+  for (const auto& [name, token] : options.http_topics) {
+    EVENTLOG_RETURN_IF_ERROR(internal::CheckUserTopicName(name));
+  }
+  return absl::OkStatus();
+}
+
+// Only the owner of a shared log can serve it. The caller must hold a Call.
+absl::Status BecomeOwner(internal::Engine* engine) {
+  if (!engine->is_guest()) return absl::OkStatus();
+  const absl::Status taken = engine->owner_client()->TakeOver();
+  if (!taken.ok()) return internal::Annotate(taken, "cannot become the owner of the shared log");
+  // A guest would lose its groups if this process exited before it has reconnected.
+  engine->groups()->AwaitGuests();
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+Service::Service(std::shared_ptr<internal::Engine> engine, Mark mark,
+                 const KafkaServerOptions& options, const TestSetup& test,
+                 internal::EventFd records_ready)
+    : engine_(std::move(engine)),
+      mark_(std::move(mark)),
+      num_partitions_(options.num_partitions),
+      handler_(engine_, &loop_, std::move(records_ready), options, &brokers_, test.make_hooks) {}
+
+Service::~Service() {
+  loop_.Close();
+  handler_.Clear();
+  servers_.clear();
+}
+
+absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal::Engine> engine,
+                                                        const KafkaServerOptions& options,
+                                                        const TestSetup& test) {
+  AddKafkaCodecs();
+  EVENTLOG_RETURN_IF_ERROR(CheckServerOptions(options));
+  EVENTLOG_ASSIGN_OR_RETURN(std::vector<net::Address> addresses, AddressesOf(options));
+  net::FrameServerOptions sockets;
+  sockets.max_frame_bytes = kMaxFrameBytes;
+  sockets.max_memory_bytes = kMaxMemoryBytes;
+  sockets.max_idle = kMaxIdle;
+  sockets.tls = options.tls;
+  sockets.max_login = kMaxLogin;
+  sockets.may_overlap = IsProduceRequest;
+  sockets.private_to = engine->options().directory;
+  if (options.allow_local_users || engine->options().memory) sockets.private_to.reset();
+  sockets.refuse_stranger = RefuseStranger;
+  if (MustLogIn(options.security)) {
+    sockets.new_session = [] { return std::make_shared<Login>(); };
+  }
+  const internal::Call call(engine.get());
+  EVENTLOG_RETURN_IF_ERROR(call.status());
+  EVENTLOG_ASSIGN_OR_RETURN(internal::EventFd records_ready, internal::EventFd::Create());
+  // Allow only one server per log. A second server would treat the first one's open transactions
+  // and groups as left over from a process that has exited.
+  if (engine->is_served()->exchange(true)) {
+    return absl::FailedPreconditionError("another KafkaServer already serves this log");
+  }
+  Mark mark(engine->is_served());
+  EVENTLOG_RETURN_IF_ERROR(BecomeOwner(engine.get()));
+  std::unique_ptr<Service> service;
+  EVENTLOG_RETURN_IF_ERROR(net::Loop::Make([&] {
+    service.reset(
+        new Service(std::move(engine), std::move(mark), options, test, std::move(records_ready)));
+  }));
+  EVENTLOG_RETURN_IF_ERROR(service->handler_.Secure(options.security));
+  service->handler_.groups()->Restore();
+  std::vector<net::HttpRoute> more_routes;
+  if (test.make_routes) {
+    EVENTLOG_ASSIGN_OR_RETURN(more_routes, test.make_routes(service.get()));
+  }
+  EVENTLOG_RETURN_IF_ERROR(service->brokers_.AddListener(options.advertised_address));
+  for (const KafkaListener& more : options.more_listeners) {
+    EVENTLOG_RETURN_IF_ERROR(service->brokers_.AddListener(more.advertised_address));
+  }
+  service->console_ = service->MakeConsole(options, test.make_hooks != nullptr);
+  EVENTLOG_ASSIGN_OR_RETURN(std::string proxy_origin, ProxyOrigin(options.console_url));
+  service->http_ = service->MakeHttp(options, std::move(proxy_origin), std::move(more_routes));
+  sockets.http = service->http_.get();
+  sockets.on_close = [handler = &service->handler_](uint64_t connection) {
+    handler->Disconnect(connection);
+  };
+  const auto handle = [handler = &service->handler_](const net::Peer& peer, net::PinnedBytes frame,
+                                                     net::FrameServer::Reply reply) {
+    handler->Handle(Exchange(peer, std::move(frame), std::move(reply)));
+  };
+  for (int32_t i = 0; i < test.brokers; ++i) {
+    EVENTLOG_RETURN_IF_ERROR(service->Listen(addresses, sockets, handle));
+    for (net::Address& address : addresses) {
+      if (address.port != 0) ++address.port;
+    }
+  }
+  EVENTLOG_RETURN_IF_ERROR(service->loop_.Start());
+  return service;
+}
+
+absl::Status Service::Listen(const std::vector<net::Address>& addresses,
+                             net::FrameServerOptions sockets,
+                             const net::FrameServer::Handler& handler) {
+  net::Address first = addresses.front();
+  sockets.host = first.host;
+  sockets.port = first.port;
+  EVENTLOG_ASSIGN_OR_RETURN(auto server, net::FrameServer::Listen(&loop_, sockets, handler));
+  first.port = server->port();
+  brokers_.Add(0, first.port);
+  for (std::size_t i = 1; i < addresses.size(); ++i) {
+    uint16_t port = addresses[i].port;
+    EVENTLOG_RETURN_IF_ERROR(server->AlsoListen(addresses[i].host, &port));
+    brokers_.Add(i, port);
+  }
+  servers_.push_back(std::move(server));
+  if (!address_.empty()) return absl::OkStatus();
+  // Report 127.0.0.1 instead of "localhost": some clients try only one address of a host name, and
+  // not every machine has ::1.
+  if (first.host == net::kLocalhost) first.host = "127.0.0.1";
+  address_ = first.ToString();
+  return absl::OkStatus();
+}
+
+std::unique_ptr<Console> Service::MakeConsole(const KafkaServerOptions& options,
+                                              bool is_for_tests) {
+  if (!options.console && !is_for_tests) return nullptr;
+  Console::AccessCheck has_access;
+  if (MustLogIn(options.security) && !is_for_tests) {
+    has_access = [users = options.security.super_users](const std::string& user) {
+      return std::find(users.begin(), users.end(), user) != users.end();
+    };
+  }
+  return std::make_unique<Console>(&loop_, engine_, std::move(has_access));
+}
+
+std::vector<net::HttpRoute> Service::WithLimit(std::vector<net::HttpRoute> routes) {
+  LogSizeLimit* const limit = handler_.size_limit();
+  for (net::HttpRoute& route : routes) {
+    if (route.method != "POST") continue;
+    route.handler = [limit, store = std::move(route.handler)](net::HttpRequest request,
+                                                              net::HttpReply reply) {
+      const absl::Status fits = limit->Admit(std::ssize(request.body));
+      fits.ok() ? store(std::move(request), std::move(reply)) : reply(Refuse(fits));
+    };
+  }
+  return routes;
+}
+
+std::unique_ptr<net::HttpServer> Service::MakeHttp(const KafkaServerOptions& options,
+                                                   std::string proxy_origin,
+                                                   std::vector<net::HttpRoute> more) {
+  net::HttpServerOptions http = {MetricsRoutes(engine_, handler_.acls(), &loop_), kMaxIdle};
+  const auto add = [&http](std::vector<net::HttpRoute> routes) {
+    std::move(routes.begin(), routes.end(), std::back_inserter(http.routes));
+  };
+  add(WithLimit(
+      EventRoutes(options.http_topics, engine_, num_partitions_, handler_.acls(), &loop_)));
+  if (console_ != nullptr) add(console_->Routes());
+  add(std::move(more));
+  http.host_names = brokers_.advertised_hosts();
+  http.proxy_origin = std::move(proxy_origin);
+  if (MustLogIn(options.security)) {
+    http.max_login = kMaxLogin;
+    http.check_password = [this](const auto& user, const auto& password, auto then) {
+      handler_.CheckPassword(user, password, std::move(then));
+    };
+  }
+  return std::make_unique<net::HttpServer>(&loop_, std::move(http));
+}
+
+}  // namespace eventlog::inline v1::kafka

@@ -1,0 +1,156 @@
+#include "kafka/topics/metadata.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/topics/topic_manager.h"
+#include "kafka/request/follower.h"
+
+namespace eventlog::inline v1::kafka {
+namespace {
+
+// The authorized_operations bits with all topic or cluster operations set.
+constexpr int32_t kAllOfTopic = 0b1101'1111'1000;
+constexpr int32_t kAllOfCluster = 0b1'1111'1010'0000;
+
+}  // namespace
+
+Metadata::Metadata(internal::Engine* engine, TopicFinder* topics, const Brokers* brokers,
+                   const KafkaServerOptions& options)
+    : engine_(engine),
+      topics_(topics),
+      brokers_(brokers),
+      num_partitions_(options.num_partitions),
+      auto_creates_(options.auto_create_topics),
+      id_(engine->log_id().ToBase64()) {}
+
+MetadataResponse Metadata::Describe(const MetadataRequest& request, int16_t version,
+                                    const net::Peer& peer) {
+  MetadataResponse response;
+  for (const Broker& broker : brokers_->SeenBy(peer)) response.brokers.push_back({broker});
+  response.cluster_id = id_;
+  response.controller_id = Brokers::kFirst;
+  if (request.include_cluster_authorized_operations) {
+    response.cluster_authorized_operations = kAllOfCluster;
+  }
+  const bool all = !request.topics.has_value() || (version == 0 && request.topics->empty());
+  if (all) {
+    for (std::string& name : topics_->Names()) {
+      response.topics.push_back(DescribeTopic({{}, std::move(name)}, /*create=*/false));
+    }
+  } else {
+    for (const auto& topic : *request.topics) {
+      response.topics.push_back(DescribeTopic(topic, request.allow_auto_topic_creation));
+    }
+  }
+  if (!request.include_topic_authorized_operations) return response;
+  for (auto& topic : response.topics) topic.topic_authorized_operations = kAllOfTopic;
+  return response;
+}
+
+MetadataResponse::Topic Metadata::DescribeTopic(const MetadataRequest::Topic& wanted, bool create) {
+  MetadataResponse::Topic topic;
+  topic.name = wanted.name;
+  topic.topic_id = wanted.topic_id;
+  const std::string name = wanted.name.value_or("");
+  TopicFinder::Found found = name.empty() ? topics_->ById(wanted.topic_id) : topics_->ByName(name);
+  if (found.error_code == ErrorCode::kUnknownTopicOrPartition && create && auto_creates_) {
+    auto created = engine_->topic_manager()->OpenTopic(name, {.partitions = num_partitions_});
+    found.error_code = CodeOfChange(created.status(), engine_);
+    // In metadata, producers retry the usual error of a follower until they time out.
+    if (found.error_code == kFollowerError) found.error_code = ErrorCode::kTopicAuthorizationFailed;
+    if (created.ok()) found.topic = *std::move(created);
+  }
+  topic.error_code = found.error_code;
+  if (found.topic == nullptr) return topic;
+  topic.name = *found.topic->name();
+  topic.topic_id = topics_->IdOf(*found.topic);
+  topic.is_internal = TopicFinder::IsInternal(*found.topic);
+  for (std::size_t i = 0; i < found.topic->partitions().size(); ++i) {
+    MetadataResponse::Partition& partition = topic.partitions.emplace_back();
+    partition.index = static_cast<int32_t>(i);
+    partition.leader_id = brokers_->LeaderOf(*topic.name, partition.index);
+    partition.leader_epoch = found.topic->partition(partition.index)->leader_epoch();
+    partition.replica_nodes = {partition.leader_id};
+    partition.isr_nodes = {partition.leader_id};
+  }
+  return topic;
+}
+
+// A client that already knows the cluster sends the cluster id when it connects (KIP-1242), so that
+// it can detect that another cluster now uses this address.
+ErrorCode Metadata::Check(const ApiVersionsRequest& request, const net::Peer& peer) const {
+  const bool names_broker = request.node_id >= 0;
+  if (request.cluster_id.has_value() != names_broker) return ErrorCode::kInvalidRequest;
+  const bool is_here =
+      !names_broker || (request.cluster_id == id_ && request.node_id == brokers_->ReachedBy(peer));
+  return is_here ? ErrorCode::kNone : ErrorCode::kRebootstrapRequired;
+}
+
+DescribeClusterResponse Metadata::Describe(const DescribeClusterRequest& request,
+                                           const net::Peer& peer) const {
+  constexpr int8_t kBrokers = 1;
+  constexpr int8_t kControllers = 2;
+  DescribeClusterResponse response;
+  if (request.endpoint_type != kBrokers) {
+    const bool is_known = request.endpoint_type == kControllers;
+    response.error_code =
+        is_known ? ErrorCode::kMismatchedEndpointType : ErrorCode::kUnsupportedEndpointType;
+    response.error_message = "unsupported endpoint type: this endpoint is a broker";
+    return response;
+  }
+  response.cluster_id = id_;
+  response.controller_id = Brokers::kFirst;
+  for (const Broker& broker : brokers_->SeenBy(peer)) response.brokers.push_back({broker});
+  if (request.include_cluster_authorized_operations) {
+    response.cluster_authorized_operations = kAllOfCluster;
+  }
+  return response;
+}
+
+DescribeTopicPartitionsResponse Metadata::DescribePartitions(
+    const DescribeTopicPartitionsRequest& request) {
+  DescribeTopicPartitionsResponse response;
+  std::vector<std::string> names;
+  for (const auto& topic : request.topics) names.push_back(topic.name);
+  if (names.empty()) names = topics_->Names();
+  std::sort(names.begin(), names.end());
+  std::size_t left =
+      static_cast<std::size_t>(std::clamp(request.response_partition_limit, 1, kMaxPartitions));
+  for (const std::string& name : names) {
+    const bool begins_here = request.cursor.has_value() && request.cursor->topic_name == name;
+    if (request.cursor.has_value() && name < request.cursor->topic_name) continue;
+    if (left == 0) {
+      response.next_cursor = {name, 0};
+      break;
+    }
+    MetadataResponse::Topic known = DescribeTopic({{}, name}, /*create=*/false);
+    DescribeTopicPartitionsResponse::Topic& topic = response.topics.emplace_back();
+    topic.error_code = known.error_code;
+    topic.name = name;
+    topic.topic_id = known.topic_id;
+    topic.is_internal = known.is_internal;
+    topic.topic_authorized_operations = kAllOfTopic;
+    const auto first =
+        static_cast<std::size_t>(begins_here ? std::max(request.cursor->partition_index, 0) : 0);
+    for (std::size_t i = first; i < known.partitions.size() && left > 0; ++i, --left) {
+      DescribeTopicPartitionsResponse::Partition& partition = topic.partitions.emplace_back();
+      partition.index = known.partitions[i].index;
+      partition.leader_id = known.partitions[i].leader_id;
+      partition.leader_epoch = known.partitions[i].leader_epoch;
+      partition.replica_nodes = known.partitions[i].replica_nodes;
+      partition.isr_nodes = known.partitions[i].isr_nodes;
+      // the Java client requires empty lists, not null
+      partition.eligible_leader_replicas.emplace();
+      partition.last_known_elr.emplace();
+    }
+    const std::size_t next = first + topic.partitions.size();
+    if (next < known.partitions.size()) {
+      response.next_cursor = {name, static_cast<int32_t>(next)};
+      break;
+    }
+  }
+  return response;
+}
+
+}  // namespace eventlog::inline v1::kafka

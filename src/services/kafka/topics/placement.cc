@@ -1,0 +1,131 @@
+#include "kafka/topics/placement.h"
+
+#include <algorithm>
+#include <string_view>
+#include <vector>
+
+#include "engine/topics/open_topics.h"
+#include "kafka/request/brokers.h"
+
+namespace eventlog::inline v1::kafka {
+
+std::string Placement::directory() const {
+  return engine_->options().memory ? "memory" : engine_->options().directory;
+}
+
+bool Placement::Exists(const std::string& topic, int32_t partition) const {
+  return topics_->ByName(topic).Check(partition) == ErrorCode::kNone;
+}
+
+DescribeLogDirsResponse Placement::DescribeLogDirs(const DescribeLogDirsRequest& request) const {
+  DescribeLogDirsResponse response;
+  DescribeLogDirsResponse::Result& directory = response.results.emplace_back();
+  directory.log_dir = this->directory();
+  const auto add = [&](const std::string& name, const std::vector<int32_t>* wanted) {
+    const TopicFinder::Found found = topics_->ByName(name);
+    if (found.topic == nullptr) return;
+    auto& topic = directory.topics.emplace_back();
+    topic.name = name;
+    for (const auto& partition : found.topic->partitions()) {
+      const int32_t number = partition->name().identity.partition;
+      const bool is_wanted =
+          wanted == nullptr || std::find(wanted->begin(), wanted->end(), number) != wanted->end();
+      if (is_wanted) topic.partitions.push_back({number, partition->bytes()});
+    }
+  };
+  if (request.topics.has_value()) {
+    for (const auto& topic : *request.topics) add(topic.name, &topic.partitions);
+  } else {
+    for (const std::string& name : engine_->topics().Names()) add(name, nullptr);
+  }
+  return response;
+}
+
+AlterReplicaLogDirsResponse Placement::AlterLogDirs(
+    const AlterReplicaLogDirsRequest& request) const {
+  AlterReplicaLogDirsResponse response;
+  for (const auto& wanted : request.dirs) {
+    const ErrorCode code =
+        wanted.path == directory() ? ErrorCode::kNone : ErrorCode::kLogDirNotFound;
+    for (const auto& topic : wanted.topics) {
+      auto& result = response.results.emplace_back();
+      result.name = topic.name;
+      for (const int32_t partition : topic.partitions) {
+        const bool exists = Exists(topic.name, partition);
+        result.partitions.push_back(
+            {partition, exists ? code : ErrorCode::kUnknownTopicOrPartition});
+      }
+    }
+  }
+  return response;
+}
+
+ElectLeadersResponse Placement::ElectLeaders(const ElectLeadersRequest& request) const {
+  ElectLeadersResponse response;
+  // A request for all partitions needs no election: each already has its preferred leader.
+  if (!request.topic_partitions.has_value()) return response;
+  for (const auto& topic : *request.topic_partitions) {
+    auto& results = response.replica_election_results.emplace_back();
+    results.name = topic.name;
+    for (const int32_t partition : topic.partitions) {
+      const bool exists = Exists(topic.name, partition);
+      results.partitions.push_back(
+          {partition,
+           exists ? ErrorCode::kElectionNotNeeded : ErrorCode::kUnknownTopicOrPartition,
+           {}});
+    }
+  }
+  return response;
+}
+
+AlterPartitionReassignmentsResponse Placement::Reassign(
+    const AlterPartitionReassignmentsRequest& request) const {
+  AlterPartitionReassignmentsResponse response;
+  response.allow_replication_factor_change = request.allow_replication_factor_change;
+  for (const auto& topic : request.topics) {
+    auto& results = response.responses.emplace_back();
+    results.name = topic.name;
+    for (const auto& partition : topic.partitions) {
+      auto& result = results.partitions.emplace_back();
+      result.index = partition.index;
+      if (!Exists(topic.name, partition.index)) {
+        result.error_code = ErrorCode::kUnknownTopicOrPartition;
+      } else if (!partition.replicas.has_value()) {
+        result.error_code = ErrorCode::kNoReassignmentInProgress;
+      } else if (*partition.replicas != std::vector<int32_t>{Brokers::kFirst}) {
+        result.error_code = ErrorCode::kInvalidReplicaAssignment;
+        result.error_message = "cannot reassign the partition: the cluster has only one broker";
+      }
+    }
+  }
+  return response;
+}
+
+ListPartitionReassignmentsResponse Placement::ListReassignments(
+    const ListPartitionReassignmentsRequest& /*request*/) const {
+  return {};  // no reassignment is ever in progress
+}
+
+DescribeQuorumResponse Placement::DescribeQuorum(const DescribeQuorumRequest& request) const {
+  constexpr std::string_view kMetadataTopic = "__cluster_metadata";
+  DescribeQuorumResponse response;
+  for (const auto& topic : request.topics) {
+    auto& described = response.topics.emplace_back();
+    described.name = topic.name;
+    for (const auto& partition : topic.partitions) {
+      auto& result = described.partitions.emplace_back();
+      result.index = partition.index;
+      if (topic.name != kMetadataTopic || partition.index != 0) {
+        result.error_code = ErrorCode::kUnknownTopicOrPartition;
+        continue;
+      }
+      result.leader_id = Brokers::kFirst;
+      result.leader_epoch = 1;
+      result.current_voters.emplace_back().replica_id = Brokers::kFirst;
+    }
+  }
+  response.nodes.emplace_back().node_id = Brokers::kFirst;
+  return response;
+}
+
+}  // namespace eventlog::inline v1::kafka
