@@ -5,7 +5,7 @@
 coverage() {
   local program programs status=0
   need_base
-  need clang-14 libclang-rt-14-dev llvm-14
+  need clang-19 libclang-rt-19-dev llvm-19
   with_pythons coverage
   build_preset coverage
   [ $# -gt 0 ] || rm -rf build-coverage/profiles

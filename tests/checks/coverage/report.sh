@@ -16,8 +16,8 @@ complete=$(ls $(grep ^src/ tests/checks/coverage/fully_covered.txt) | paste -sd'
 
 objects=()
 for program in "${@:2}"; do objects+=(-object "$program"); done
-llvm-profdata-14 merge -sparse "$build"/profiles/*.profraw -o "$build/merged.profdata"
-llvm-cov-14 export -format=lcov -instr-profile "$build/merged.profdata" "${objects[@]:1}" \
+llvm-profdata-19 merge -sparse "$build"/profiles/*.profraw -o "$build/merged.profdata"
+llvm-cov-19 export -format=lcov -instr-profile "$build/merged.profdata" "${objects[@]:1}" \
   "$PWD/src" >"$build/coverage.lcov"
 
 awk -F'[:,]' -v root="$PWD/" -v complete="$complete" '

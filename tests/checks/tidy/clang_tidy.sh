@@ -25,7 +25,7 @@ hash_of_all() {
     sed 's/^: //; s/ \\$//' | xargs -n 1)
   [ ${#files[@]} -gt 1 ] || return 1
   {
-    clang-tidy-14 --version
+    clang-tidy-19 --version
     printf '%s\n' "$@" "${command[@]}" "${files[@]}"
     cat "$0" "${0%/*}"/plugin/*.cc .clang-tidy tests/.clang-tidy "${files[@]}"
   } | sed "s|$PWD/||g" | sha256sum | cut -d' ' -f1
@@ -36,9 +36,7 @@ if [ -n "$hash" ] && [ -e "$passed/$hash" ]; then
   touch "$passed/$hash"
   exit
 fi
-# Python.h does not detect the atomic builtins under clang-tidy 14.
-clang-tidy-14 --quiet --load="$build/plugin/libskip_system_headers.so" -p "$build" \
-  --extra-arg=-D_Py_USE_GCC_BUILTIN_ATOMICS "$@"
+clang-tidy-19 --quiet --load="$build/plugin/libskip_system_headers.so" -p "$build" "$@"
 # A file may have changed while it was read.
 if [ -n "$hash" ] && [ "$(hash_of_all "$@" 2>/dev/null)" = "$hash" ]; then
   mkdir -p "$passed"

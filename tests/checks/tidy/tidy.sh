@@ -27,11 +27,15 @@ tidy_folders() {
   done
 }
 
-# Passes on those files whose folder has a file that changed in the six hours up to the last commit.
-in_recent_folders() {
-  local since=$(($(git log -1 --format=%ct) - 6 * 3600))
-  grep -f <(git log --since="@$since" --format= --name-only -- '*.cc' '*.h' |
-    sed -n 's|\(.*\)/.*|^\1/[^/]*$|p' | sort -u) || true
+# Passes on the sources that have changed in the last 20 commits or since, and those that belong to
+# a changed header. Renames do not count. Without such a commit, it passes on all.
+recently_changed() {
+  local base
+  base=$(git rev-parse -q --verify HEAD~20) || { cat && return; }
+  grep -xFf <(git diff --numstat -z -M "$base" -- '*.cc' '*.h' | tr '\0\t' '\n\n' |
+    awk '/^[0-9]+$/ { lines += $0; next }
+         $0 == "" { getline; next }  # the old name of a renamed file follows
+         { if (lines > 0) { sub(/\.h$/, ".cc"); print }; lines = 0 }') || true
 }
 
 # can_check <language> <minimum version> <command that prints the version>...
@@ -72,10 +76,10 @@ tidy_javascript() {
     echo "${packages[*]}" >node_modules/.requested
   fi
   node_modules/typescript-7/bin/tsc --project packages/javascript/tsconfig.check.json
-  node_modules/typescript-7/bin/tsc --project src/components/kafka/console/page
+  node_modules/typescript-7/bin/tsc --project src/services/kafka/console/page
   node_modules/.bin/eslint --config packages/javascript/eslint.config.mjs packages/javascript/src \
     examples/clients tests/system/language_packages tests/system/conformance \
-    src/components/kafka/console/page
+    src/services/kafka/console/page
 }
 
 # Compiles the Java code, with warnings as errors.
@@ -112,7 +116,7 @@ tidy_rust() {
 
 tidy() {
   local select=cat
-  if [ "${1:-}" = --recent ]; then select=in_recent_folders && shift; fi
+  if [ "${1:-}" = --recent ]; then select=recently_changed && shift; fi
   if [ $# = 0 ]; then
     tidy_python
     tidy_javascript
@@ -121,17 +125,17 @@ tidy() {
     tidy_rust
   fi
   need_base
-  need git clang-14 clang-tidy-14 libclang-14-dev llvm-14-dev libmbedtls-dev
+  need git clang-19 clang-tidy-19 libclang-19-dev llvm-19-dev libmbedtls-dev
   # Configure with tests, whose compile commands are needed too. Nothing is built.
   with_pythons clang
   quietly cmake --preset clang -DEVENTLOG_BUILD_TESTS=ON -DEVENTLOG_UNITY=OFF
-  CXX=clang++-14 quietly cmake -G Ninja -S tests/checks/tidy/plugin -B build-clang/plugin
+  CXX=clang++-19 quietly cmake -G Ninja -S tests/checks/tidy/plugin -B build-clang/plugin
   quietly cmake --build build-clang/plugin
   if [ $# -gt 0 ]; then
     printf '%s\n' "$@"
   else
     # The code in misuse/ is wrong on purpose, and each source in cmake_package/ is an executable.
-    # The folders windows/ and the plugin need other headers; `./dev systems layers` checks the former.
+    # The folders windows/ and the plugin need other headers; `./dev check layers` checks the former.
     tidy_folders $(find src tests packages/python-library -name '*.cc' -not -path '*/misuse/*' \
       -not -path 'tests/system/cmake_package/*' -not -path '*/windows/*' \
       -not -path 'tests/checks/tidy/plugin/*' -not -path 'tests/system/python/*' | sort | $select)

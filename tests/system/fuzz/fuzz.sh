@@ -67,7 +67,7 @@ fuzz() {
       ;;
   esac
   need_base
-  need clang-14 libclang-rt-14-dev
+  need clang-19 libclang-rt-19-dev
   build_preset fuzz fuzz_corpus
   build-fuzz/fuzz/fuzz_corpus build-fuzz/corpus
   for target in "$@"; do
