@@ -23,7 +23,7 @@ std::vector<std::string_view> LettersOf(std::string_view text) {
 std::size_t ColumnsOf(std::string_view letter) { return letter.size() > 2 ? 2 : 1; }
 
 template <typename Letter>
-std::size_t BytesThatFit(Letter letter, Letter end, std::size_t columns) {
+std::size_t BytesThatFit(Letter letter, const Letter& end, std::size_t columns) {
   std::size_t bytes = 0;
   for (; letter != end && ColumnsOf(*letter) <= columns; ++letter) {
     columns -= ColumnsOf(*letter);

@@ -10,6 +10,7 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
+// NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): no caller passes a temporary
 const absl::Status& StatusIn(const absl::Status& result) { return result; }
 template <typename T>
 const absl::Status& StatusIn(const absl::StatusOr<T>& result) {

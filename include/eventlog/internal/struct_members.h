@@ -89,6 +89,7 @@ constexpr bool ListsMembersOf() {
 // Whether the pointers name every member of their classes, as far as those are aggregates.
 template <auto... kPointers>
 inline constexpr bool kListsAllMembers =
+    // NOLINTNEXTLINE(misc-redundant-expression): members may have the same class
     (ListsMembersOf<typename MemberOf<kPointers>::Class, kPointers...>() && ...);
 
 // Whether T accepts `{}` between these elements. Unlike an AnyElement, `{}` is a whole array.

@@ -44,7 +44,7 @@ absl::Status CheckOptions(const StartFunction& start);
 
 // Builds the Plan for a connector. `make` must return a new source or sink task on each call.
 template <typename Make>
-Plan PlanOf(const ConnectorOptions& options, Make make) {
+Plan PlanOf(const ConnectorOptions& options, const Make& make) {
   Plan plan = {.name = options.name};
   plan.start = [options, make](Log& log, bool standby) -> absl::StatusOr<std::unique_ptr<Running>> {
     ConnectorOptions chosen = options;

@@ -10,7 +10,7 @@
 #include "net/buffer_pool.h"
 
 namespace asio {
-class io_context;
+class io_context;  // NOLINT(readability-identifier-naming)
 }  // namespace asio
 
 namespace eventlog::inline v1::net {

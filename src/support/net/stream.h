@@ -49,7 +49,7 @@ class Stream {
   }
   // Reads until the buffers are full. Calls `progress` whenever some bytes have been received.
   template <typename Buffers, typename Handler, typename Progress = NoProgress>
-  void Read(const Buffers& buffers, Handler handler, Progress progress = {}) {
+  void Read(const Buffers& buffers, Handler handler, const Progress& progress = {}) {
     tls_.has_value() ? asio::async_read(*tls_, buffers, Noting(progress), std::move(handler))
                      : asio::async_read(socket_, buffers, Noting(progress), std::move(handler));
   }
@@ -74,7 +74,7 @@ class Stream {
   }
   // Sends the buffers. Calls `progress` whenever some bytes have been sent.
   template <typename Buffers, typename Handler, typename Progress = NoProgress>
-  void Write(const Buffers& buffers, Handler handler, Progress progress = {}) {
+  void Write(const Buffers& buffers, Handler handler, const Progress& progress = {}) {
     tls_.has_value() ? asio::async_write(*tls_, buffers, Noting(progress), std::move(handler))
                      : asio::async_write(socket_, buffers, Noting(progress), std::move(handler));
   }
@@ -99,7 +99,7 @@ class Stream {
   // Returns an Asio completion condition that calls `progress`, and allows 1 MiB per system call.
   // Asio's default of 64 KiB is slower, because Asio polls all sockets after each system call.
   template <typename Progress>
-  static auto Noting(Progress progress) {
+  static auto Noting(const Progress& progress) {
     return [progress](const std::error_code& error, std::size_t moved) -> std::size_t {
       constexpr std::size_t kAtOnceBytes = 1 << 20;
       if (moved > 0) progress();
