@@ -1,7 +1,6 @@
 // `disk` durability: one record compared with one fsync, group commit with many writers, and other
 // databases that sync. To compare latencies, the calls of both sides alternate.
 #include <algorithm>
-#include <functional>
 #include <thread>
 #include <vector>
 

@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <atomic>
-#include <functional>
 #include <list>
 #include <memory>
 #include <optional>

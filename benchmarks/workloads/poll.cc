@@ -1,6 +1,5 @@
 // Reading records. Both sides touch the key and value of every record. eventlog verifies every byte
 // that it reads from a file. LMDB returns views into its mapping and verifies nothing.
-#include <functional>
 
 #include "baselines/files.h"
 #include "harness/measure.h"

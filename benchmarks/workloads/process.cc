@@ -2,7 +2,6 @@
 // ring, and with several partitions and threads.
 #include <functional>
 #include <thread>
-#include <vector>
 
 #include "baselines/ring.h"
 #include "harness/measure.h"

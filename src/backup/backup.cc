@@ -1,6 +1,5 @@
 #include "backup/backup.h"
 
-#include <memory>
 #include <utility>
 
 #include "backup/copier.h"

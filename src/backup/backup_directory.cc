@@ -12,7 +12,6 @@
 #include "format/leader_epoch.h"
 #include "io/absolute_path.h"
 #include "io/durable_file.h"
-#include "io/posix_file_system.h"
 
 namespace eventlog::inline v1::internal {
 namespace {

@@ -5,7 +5,6 @@
 #include "backup/backup_metadata.h"
 #include "backup/source.h"
 #include "base/error.h"
-#include "fmt/format.h"
 #include "format/file_names.h"
 #include "io/durable_file.h"
 

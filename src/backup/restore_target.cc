@@ -1,7 +1,6 @@
 #include "backup/restore_target.h"
 
 #include <algorithm>
-#include <string_view>
 
 #include "backup/backup_directory.h"
 #include "base/error.h"
@@ -11,7 +10,6 @@
 #include "format/restore_staging.h"
 #include "io/directory_lock.h"
 #include "io/durable_file.h"
-#include "io/posix_file_system.h"
 
 namespace eventlog::inline v1::internal {
 

@@ -1,7 +1,6 @@
 // Options and help texts of stats, health, top, verify, dump, recover, maintain and bench, which
 // operate on a whole log or its files.
 #include <limits>
-#include <map>
 
 #include "cli/command_line.h"
 #include "cli/commands.h"

@@ -3,7 +3,6 @@
 
 #include "cli/command_line.h"
 #include "cli/commands.h"
-#include "cli/offset_arg.h"
 #include "cli/queue_name.h"
 #include "eventlog/status_macros.h"
 

@@ -1,6 +1,5 @@
 #include <memory>
 #include <optional>
-#include <utility>
 
 #include "cli/commands.h"
 #include "cli/connectors.h"

@@ -2,7 +2,6 @@
 #include <cstddef>
 #include <nlohmann/json.hpp>
 #include <set>
-#include <utility>
 
 #include "cli/commands.h"
 #include "cli/open_log.h"

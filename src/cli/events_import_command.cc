@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 #include <system_error>
-#include <utility>
 
 #include "backup/closed_topic.h"
 #include "base/error.h"

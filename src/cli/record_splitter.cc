@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "eventlog/status_macros.h"
-
 namespace eventlog::inline v1::cli {
 namespace {
 

@@ -1,6 +1,5 @@
 // Moves and reports the positions of a consumer.
 #include <algorithm>
-#include <utility>
 
 #include "base/error.h"
 #include "client/consumer_state.h"

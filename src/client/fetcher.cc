@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/callback_scope.h"
-#include "base/error.h"
 #include "format/addressed_key.h"
 #include "format/record_views.h"
 #include "format/records_access.h"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/error.h"
 #include "engine/call.h"
 #include "engine/local_mutations.h"
 #include "engine/topics/topic_state.h"

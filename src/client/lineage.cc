@@ -1,7 +1,6 @@
 #include "eventlog/lineage.h"
 
 #include "backup/replica_state.h"
-#include "base/error.h"
 #include "base/own_log.h"
 #include "client/handle_access.h"
 #include "engine/call.h"

@@ -1,6 +1,5 @@
 #include "client/original_records.h"
 
-#include <utility>
 #include <vector>
 
 #include "absl/strings/numbers.h"

@@ -4,7 +4,6 @@
 
 #include <utility>
 
-#include "base/error.h"
 #include "base/must_leak.h"
 #include "client/share_consumer_state.h"
 #include "engine/call.h"

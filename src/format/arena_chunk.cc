@@ -2,7 +2,6 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "base/checksum.h"
 #include "base/error.h"
 #include "fmt/format.h"
 #include "format/identity.h"

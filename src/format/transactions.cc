@@ -5,7 +5,6 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "format/preamble.h"
 #include "format/record.h"
 
 namespace eventlog::inline v1::internal {

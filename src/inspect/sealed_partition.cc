@@ -7,7 +7,6 @@
 #include "base/error.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
-#include "inspect/stored_file.h"
 #include "io/directory_lock.h"
 #include "io/durable_file.h"
 #include "segment/list_segments.h"

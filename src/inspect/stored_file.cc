@@ -1,7 +1,5 @@
 #include "inspect/stored_file.h"
 
-#include <utility>
-
 #include "base/error.h"
 #include "fmt/format.h"
 #include "io/directory_lock.h"

@@ -15,7 +15,6 @@
 #include "base/error.h"
 #include "eventlog/errors.h"
 #include "eventlog/status_macros.h"
-#include "fmt/format.h"
 #include "format/catalog_file.h"
 #include "format/checkpoint.h"
 #include "format/file_names.h"

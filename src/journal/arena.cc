@@ -6,7 +6,6 @@
 #include <thread>
 #include <utility>
 
-#include "base/assert.h"
 #include "base/error.h"
 #include "format/file_names.h"
 #include "io/durable_file.h"

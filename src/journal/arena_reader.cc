@@ -1,7 +1,6 @@
 #include "journal/arena_reader.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "base/error.h"
 #include "fmt/format.h"

@@ -3,7 +3,6 @@
 #include <limits>
 #include <utility>
 
-#include "base/error.h"
 #include "partition/key_lookup.h"
 #include "partition/key_summaries.h"
 #include "segment/segment.h"

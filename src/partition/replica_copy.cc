@@ -1,7 +1,6 @@
 #include "partition/replica_copy.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "base/error.h"
 #include "format/record.h"

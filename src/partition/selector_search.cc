@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/error.h"
 #include "format/indexed_headers.h"
 #include "segment/key_index.h"
 

@@ -2,7 +2,6 @@
 #include "engine/append/write.h"
 
 #include <memory>
-#include <utility>
 
 #include "base/error.h"
 #include "engine/topics/topic_state.h"

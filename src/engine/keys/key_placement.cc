@@ -6,7 +6,6 @@
 #include <string_view>
 #include <utility>
 
-#include "base/error.h"
 #include "engine/append/partitioner.h"
 #include "format/record.h"
 #include "partition/external_writes.h"

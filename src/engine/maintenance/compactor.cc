@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/error.h"
 #include "engine/call.h"
 #include "engine/maintenance/checkpointer.h"
 #include "engine/offsets/group_offsets.h"

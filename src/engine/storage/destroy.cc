@@ -1,7 +1,5 @@
 #include "engine/storage/destroy.h"
 
-#include <vector>
-
 #include "base/bytes.h"
 #include "base/error.h"
 #include "catalog/pending_catalog.h"

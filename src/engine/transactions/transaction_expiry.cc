@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/error.h"
 #include "engine/append/appender.h"
 #include "engine/offsets/group_offsets.h"
 #include "engine/role.h"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/error.h"
 #include "engine/topics/replay.h"
 #include "engine/topics/topic_state.h"
 #include "partition/segment_maintenance.h"

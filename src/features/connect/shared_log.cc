@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/error.h"
 #include "catalog/topic_config.h"
 #include "client/handle_access.h"
 #include "engine/call.h"

@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_join.h"
 #include "base/error.h"
-#include "base/text.h"
 #include "client/redrive_topic.h"
 #include "connect/dead_letters.h"
 #include "fmt/format.h"

@@ -1,5 +1,4 @@
 // Implements the methods of EventStore that rebuild and drop views.
-#include <algorithm>
 
 #include "base/error.h"
 #include "event_store/command_attempt.h"

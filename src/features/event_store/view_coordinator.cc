@@ -1,6 +1,5 @@
 #include "eventlog/internal/view_coordinator.h"
 
-#include <algorithm>
 #include <set>
 #include <utility>
 

@@ -1,7 +1,5 @@
 #include "streams/commit_metadata.h"
 
-#include <algorithm>
-
 #include "absl/strings/escaping.h"
 #include "base/text.h"
 #include "eventlog/serde.h"

@@ -1,7 +1,5 @@
 #include "streams/operator_state.h"
 
-#include <algorithm>
-
 #include "base/bytes.h"
 #include "base/error.h"
 #include "eventlog/serde.h"

@@ -1,6 +1,5 @@
 #include "eventlog/streams.h"
 
-#include <algorithm>
 #include <string>
 #include <vector>
 

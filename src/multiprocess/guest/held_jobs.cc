@@ -2,7 +2,6 @@
 
 #include "engine/queues/queues.h"
 #include "engine/topics/topic_state.h"
-#include "eventlog/status_macros.h"
 #include "multiprocess/protocol/claim_jobs.h"
 
 namespace eventlog::inline v1::internal::multiprocess {

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/error.h"
 #include "base/no_cancellation.h"
 #include "base/process.h"
 #include "fmt/format.h"

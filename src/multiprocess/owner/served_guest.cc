@@ -1,11 +1,9 @@
 #include "multiprocess/owner/served_guest.h"
 
 #include <algorithm>
-#include <iterator>
 #include <set>
 #include <utility>
 
-#include "base/error.h"
 #include "engine/topics/topic_manager.h"
 #include "engine/topics/topic_state.h"
 #include "format/records_access.h"

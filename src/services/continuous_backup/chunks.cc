@@ -1,7 +1,5 @@
 #include "continuous_backup/chunks.h"
 
-#include <utility>
-
 #include "base/error.h"
 #include "continuous_backup/history.h"
 #include "fmt/format.h"

@@ -1,6 +1,5 @@
 #include "continuous_backup/log_differ.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/error.h"

@@ -1,7 +1,5 @@
 #include "continuous_backup/point_writer.h"
 
-#include <algorithm>
-
 #include "base/assert.h"
 #include "continuous_backup/history.h"
 #include "eventlog/status_macros.h"

@@ -1,10 +1,8 @@
 #include "continuous_backup/runner.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/error.h"
-#include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {
 namespace {

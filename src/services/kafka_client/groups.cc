@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstring>
 #include <tuple>
-#include <utility>
 
 #include "base/error.h"
 #include "fmt/format.h"

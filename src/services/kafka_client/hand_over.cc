@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_join.h"
 #include "base/error.h"
-#include "base/text.h"
 #include "eventlog/file_system.h"
 #include "eventlog/kafka_mirror.h"
 #include "fmt/format.h"

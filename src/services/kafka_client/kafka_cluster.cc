@@ -3,7 +3,6 @@
 #include <array>
 #include <cstddef>
 #include <memory>
-#include <utility>
 
 #include "base/error.h"
 #include "eventlog/status_macros.h"

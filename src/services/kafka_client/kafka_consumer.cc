@@ -1,8 +1,6 @@
 #include "kafka_client/kafka_consumer.h"
 
 #include <algorithm>
-#include <cstring>
-#include <tuple>
 #include <utility>
 
 #include "base/bytes.h"

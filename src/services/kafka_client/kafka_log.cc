@@ -1,6 +1,5 @@
 #include "kafka_client/kafka_log.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/callback_scope.h"

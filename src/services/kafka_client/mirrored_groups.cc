@@ -5,7 +5,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/text.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "kafka_client/groups.h"

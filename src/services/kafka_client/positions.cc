@@ -1,6 +1,5 @@
 #include "kafka_client/positions.h"
 
-#include <algorithm>
 #include <iterator>
 #include <limits>
 

@@ -6,7 +6,6 @@
 
 #include "eventlog/status_macros.h"
 #include "kafka_client/admin_request.h"
-#include "kafka_client/kafka_cluster.h"
 
 namespace eventlog::inline v1::kafka_client {
 namespace {

@@ -1,6 +1,5 @@
 #include "kafka_client/remote_retention.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <iterator>
 #include <map>

@@ -1,7 +1,5 @@
 #include "kafka_client/writer.h"
 
-#include <utility>
-
 #include "base/error.h"
 #include "base/text.h"
 #include "engine/topics/topic_state.h"

@@ -4,7 +4,6 @@
 #include <random>
 #include <set>
 #include <utility>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "base/assert.h"

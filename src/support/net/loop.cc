@@ -1,7 +1,6 @@
 #include "net/loop.h"
 
 #include <array>
-#include <chrono>
 #include <deque>
 #include <future>
 #include <memory>

@@ -2,7 +2,6 @@
 
 #include <utf8/unchecked.h>
 
-#include <algorithm>
 #include <iterator>
 #include <utility>
 

@@ -1,6 +1,5 @@
 #include "test_broker/clients/placeholder_topics.h"
 
-#include <utility>
 #include <vector>
 
 #include "engine/call.h"

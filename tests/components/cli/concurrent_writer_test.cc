@@ -9,7 +9,6 @@
 #include "eventlog/errors.h"
 #include "eventlog/log.h"
 #include "format/file_names.h"
-#include "inspect/stored_file.h"
 #include "inspect/stored_log.h"
 #include "inspect/verifier.h"
 #include "segment/list_segments.h"

@@ -1,6 +1,5 @@
 // Tests of connectors that run on every replica of a log. Only those of the leader are active.
 #include <string>
-#include <vector>
 
 #include "components/connect/systems.h"
 #include "components/replication/machines.h"

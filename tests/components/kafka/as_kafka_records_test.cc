@@ -3,13 +3,11 @@
 #include <zlib.h>
 #include <zstd.h>
 
-#include <algorithm>
 #include <functional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "absl/time/clock.h"
 #include "components/kafka/any_broker.h"
 #include "format/record.h"
 #include "kafka/protocol/cluster_messages.h"

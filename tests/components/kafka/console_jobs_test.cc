@@ -1,7 +1,6 @@
 // Tests the console's HTTP API for the jobs of a work queue.
 #include <nlohmann/json.hpp>
 #include <string>
-#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "components/kafka/console_page.h"

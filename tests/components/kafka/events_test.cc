@@ -1,5 +1,4 @@
 // Tests HTTP event ingestion, as used by senders without a Kafka client.
-#include <map>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>

@@ -3,10 +3,8 @@
 #include "components/kafka_client/apache_kafka.h"
 
 #include <algorithm>
-#include <map>
 #include <random>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "eventlog/eventlog.h"

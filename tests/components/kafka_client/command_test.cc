@@ -1,7 +1,6 @@
 // Tests of `eventlog mirror` and `eventlog hand-over` against an in-process cluster.
 #include <algorithm>
 #include <string>
-#include <vector>
 
 #include "absl/time/clock.h"
 #include "components/cli/tool.h"

@@ -9,7 +9,6 @@
 #include <sstream>
 #include <string>
 
-#include "absl/time/clock.h"
 #include "components/cli/tool.h"
 #include "components/connect/http/mock_server.h"
 #include "eventlog/eventlog.h"

@@ -1,7 +1,5 @@
 // JSON Schema parsing and compatibility.
-#include <map>
 #include <string>
-#include <string_view>
 #include <tuple>
 #include <utility>
 

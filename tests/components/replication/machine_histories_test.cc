@@ -1,6 +1,5 @@
 // Scenarios in which other systems have lost acknowledged data, run with whole logs on simulated
 // disks. All tests here verify [promise:failover].
-#include <optional>
 #include <string>
 
 #include "components/replication/site.h"

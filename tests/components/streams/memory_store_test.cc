@@ -5,7 +5,6 @@
 #include <random>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "eventlog/eventlog.h"
 #include "support/catch.h"

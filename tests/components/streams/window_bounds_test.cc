@@ -3,7 +3,6 @@
 #include <random>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "absl/time/civil_time.h"
 #include "components/streams/driver.h"

@@ -1,5 +1,4 @@
 // Backups that are interrupted at any file system call by a power loss, a kill or an error.
-#include <memory>
 #include <string>
 
 #include "core/backup/copied_log.h"

@@ -1,6 +1,5 @@
 #include "base/clock_reading.h"
 
-#include <algorithm>
 #include <atomic>
 #include <thread>
 #include <vector>

@@ -3,7 +3,6 @@
 #include <string>
 #include <vector>
 
-#include "base/error.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/manual_clock.h"

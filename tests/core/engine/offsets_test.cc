@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/checksum.h"
 #include "base/error.h"
 #include "engine/engine.h"
 #include "eventlog/eventlog.h"

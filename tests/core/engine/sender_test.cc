@@ -6,7 +6,6 @@
 #include <thread>
 #include <vector>
 
-#include "base/callback_scope.h"
 #include "base/error.h"
 #include "client/handle_access.h"
 #include "engine/topics/topic_state.h"

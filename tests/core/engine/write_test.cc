@@ -2,7 +2,6 @@
 #include <string>
 #include <thread>
 
-#include "base/error.h"
 #include "engine/engine.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/testing/fault_file_system.h"

@@ -1,7 +1,6 @@
 #include "format/watermark_note.h"
 
 #include <string>
-#include <vector>
 
 #include "core/format/fixtures.h"
 #include "eventlog/errors.h"

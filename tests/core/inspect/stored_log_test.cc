@@ -6,7 +6,6 @@
 #include "core/inspect/stored_fixture.h"
 #include "eventlog/errors.h"
 #include "format/file_names.h"
-#include "inspect/stored_file.h"
 #include "segment/list_segments.h"
 #include "support/catch.h"
 #include "support/log_files.h"

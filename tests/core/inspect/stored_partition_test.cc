@@ -7,7 +7,6 @@
 #include "eventlog/errors.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "format/file_names.h"
-#include "inspect/stored_file.h"
 #include "segment/list_segments.h"
 #include "support/catch.h"
 #include "support/compaction.h"

@@ -1,7 +1,6 @@
 // Tests the contract of include/eventlog/file_system.h on the library's two file systems and on the
 // simulated disk of tests/support/lab.
 #include <algorithm>
-#include <memory>
 #include <thread>
 
 #include "core/io/file_io.h"

@@ -10,7 +10,6 @@
 #include <memory>
 #include <string>
 
-#include "absl/time/clock.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"

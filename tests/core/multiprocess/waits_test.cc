@@ -208,7 +208,7 @@ TEST_CASE("Open waits for an owner that takes long to close", "[shared]") {
     return true;
   };
   Consumer consumer = Must(owner.NewConsumer({.topics = {"t"}, .filter = slowly}));
-  const auto polled = std::async(std::launch::async, [&] {
+  [[maybe_unused]] const auto polled = std::async(std::launch::async, [&] {
     ConsumerRecords records;
     consumer.Poll(kLong, &records).IgnoreError();
   });

@@ -1,7 +1,6 @@
 // Tests large appends, which are written directly to the segment. partition_test.cc has more tests
 // of bulk writes.
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "support/catch.h"

@@ -1,7 +1,6 @@
 #include "partition/partition.h"
 
 #include <atomic>
-#include <chrono>
 #include <thread>
 
 #include "partition/segment_maintenance.h"

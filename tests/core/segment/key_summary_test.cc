@@ -1,6 +1,5 @@
 #include "segment/key_summary.h"
 
-#include <algorithm>
 #include <map>
 #include <random>
 

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
-#include <memory>
 #include <string_view>
 #include <utility>
 #include <vector>

@@ -5,7 +5,6 @@
 #include <set>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "fmt/format.h"
 #include "format/arena_chunk.h"

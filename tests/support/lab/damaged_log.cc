@@ -3,9 +3,7 @@
 #include <utility>
 
 #include "eventlog/testing/fault_file_system.h"
-#include "fmt/format.h"
 #include "support/lab/oracle.h"
-#include "support/lab/rng.h"
 
 namespace eventlog::test {
 namespace {

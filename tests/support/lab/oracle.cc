@@ -1,7 +1,6 @@
 #include "support/lab/oracle.h"
 
 #include <algorithm>
-#include <optional>
 #include <set>
 #include <string_view>
 

@@ -3,7 +3,6 @@
 
 #include <string>
 
-#include "eventlog/testing/manual_clock.h"
 #include "support/catch.h"
 #include "support/lab/labelled_record.h"
 

@@ -2,7 +2,6 @@
 
 #include <memory>
 #include <random>
-#include <utility>
 
 #include "eventlog/status_macros.h"
 #include "eventlog/testing/fault_file_system.h"

@@ -1,6 +1,5 @@
 #include "support/lab/simulated_file.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace eventlog::test {

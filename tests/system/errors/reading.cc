@@ -7,7 +7,6 @@
 #include "support/catch.h"
 #include "support/log_files.h"
 #include "support/worlds.h"
-#include "system/errors/handles.h"
 #include "system/errors/observed_errors.h"
 #include "xxhash.h"
 

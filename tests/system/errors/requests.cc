@@ -1,12 +1,10 @@
 // Errors of invalid requests: names, options, records and groups.
-#include <limits>
 
 #include "components/replication/site.h"
 #include "core/multiprocess/processes.h"
 #include "eventlog/managed_topic.h"
 #include "support/catch.h"
 #include "support/worlds.h"
-#include "system/errors/handles.h"
 #include "system/errors/observed_errors.h"
 
 namespace eventlog::test {

@@ -3,7 +3,6 @@
 #include <string>
 
 #include "base/assert.h"
-#include "continuous_backup/chunks.h"
 #include "continuous_backup/log_builder.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "system/fuzz/bytes.h"

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <array>
 #include <string>
-#include <vector>
 
 #include "eventlog/testing/memory_file_system.h"
 #include "format/file_names.h"

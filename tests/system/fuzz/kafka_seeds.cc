@@ -1,6 +1,5 @@
 // Seeds with the requests and batches of Kafka clients, built with the encoders of eventlog::kafka.
 #include <string>
-#include <utility>
 
 #include "continuous_backup/object_format.h"
 #include "core/format/fixtures.h"

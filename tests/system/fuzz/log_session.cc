@@ -1,7 +1,6 @@
 #include "system/fuzz/log_session.h"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "eventlog/status_macros.h"

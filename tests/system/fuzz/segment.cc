@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "base/text.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "format/file_names.h"
 #include "format/record_batch.h"

@@ -1,6 +1,5 @@
 // Input: a byte that selects the kind, and a message between the processes of a shared log. Decoded
 // requests and a guest's consumer reports are then delivered to an owner.
-#include <memory>
 #include <optional>
 #include <string>
 #include <variant>

@@ -8,7 +8,6 @@
 #include <filesystem>
 #include <iostream>
 #include <string>
-#include <vector>
 
 #include "eventlog/continuous_backup.h"
 #include "eventlog/eventlog.h"

@@ -1,7 +1,6 @@
 // Tests of administration: topic configs, partition counts, committed offsets and internal topics.
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "support/catch.h"

@@ -2,7 +2,6 @@
 // partitions, auto-commit and ListOffsets.
 #include <algorithm>
 #include <array>
-#include <atomic>
 #include <chrono>
 #include <map>
 #include <optional>

@@ -7,7 +7,6 @@
 #include <barrier>
 #include <chrono>
 #include <filesystem>
-#include <optional>
 #include <string>
 #include <thread>
 #include <vector>

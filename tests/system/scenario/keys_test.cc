@@ -1,7 +1,6 @@
 // Tests of Latest, History and conditional appends.
 #include <atomic>
 #include <map>
-#include <optional>
 #include <random>
 #include <string>
 #include <thread>

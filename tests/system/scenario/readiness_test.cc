@@ -10,7 +10,6 @@
 #include <optional>
 #include <string>
 #include <thread>
-#include <vector>
 
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/manual_clock.h"

@@ -1,7 +1,6 @@
 // Tests which records retention and DeleteRecords delete, when they do so, and what consumers see.
 #include <filesystem>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "eventlog/testing/fault_file_system.h"

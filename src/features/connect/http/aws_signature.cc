@@ -10,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "base/assert.h"
-#include "base/text.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {

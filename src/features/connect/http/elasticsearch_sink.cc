@@ -14,7 +14,6 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "base/error.h"
 #include "base/text.h"
 #include "connect/http/aws_signature.h"
 #include "connect/http/http_client.h"

@@ -1,6 +1,5 @@
 #include "connect/http/s3_bucket.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/strings/escaping.h"

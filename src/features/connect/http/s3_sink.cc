@@ -10,7 +10,6 @@
 #include "absl/strings/numbers.h"
 #include "absl/time/civil_time.h"
 #include "base/assert.h"
-#include "base/error.h"
 #include "base/text.h"
 #include "connect/http/aws_signature.h"
 #include "connect/http/gzip_lines.h"

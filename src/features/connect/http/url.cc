@@ -1,7 +1,6 @@
 #include "connect/http/url.h"
 
 #include <memory>
-#include <optional>
 #include <utility>
 #include <vector>
 

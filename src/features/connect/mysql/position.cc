@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <nlohmann/json.hpp>
 #include <optional>
-#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"

@@ -5,8 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/error.h"
-#include "base/text.h"
 #include "base/validation_errors.h"
 #include "connect/offsets_table.h"
 #include "connect/postgres/schema.h"

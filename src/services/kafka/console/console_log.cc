@@ -7,7 +7,6 @@
 #include "engine/call.h"
 #include "engine/local_mutations.h"
 #include "engine/topics/topic_state.h"
-#include "eventlog/errors.h"
 #include "eventlog/status_macros.h"
 #include "format/transactions.h"
 #include "group/holds.h"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 #include <string>
-#include <utility>
 
 #include "eventlog/event_store.h"
 #include "eventlog/status_macros.h"

@@ -1,6 +1,5 @@
 #include "kafka/groups/share_members.h"
 
-#include <algorithm>
 #include <iterator>
 #include <numeric>
 #include <utility>

@@ -39,8 +39,10 @@ struct ConsumerGroupHeartbeatRequest {
   }
 };
 
-struct ConsumerGroupHeartbeatResponse {
-  using Topic = ConsumerGroupHeartbeatRequest::Topic;
+// Share groups have the same response.
+template <typename AssignedTopic>
+struct GroupHeartbeatResponse {
+  using Topic = AssignedTopic;
   struct Assignment {
     std::vector<Topic> topic_partitions = {};
     void Fields(FieldVisitor& fields) { KAFKA_FIELDS(topic_partitions); }
@@ -57,6 +59,7 @@ struct ConsumerGroupHeartbeatResponse {
                  heartbeat_interval_ms, assignment);
   }
 };
+using ConsumerGroupHeartbeatResponse = GroupHeartbeatResponse<ConsumerGroupHeartbeatRequest::Topic>;
 
 struct ConsumerGroupDescribeRequest {
   static constexpr Api kApi = api::kConsumerGroupDescribe;
@@ -65,35 +68,22 @@ struct ConsumerGroupDescribeRequest {
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(group_ids, include_authorized_operations); }
 };
 
-struct ConsumerGroupDescribeResponse {
+struct DescribedAssignment {
   struct Topic {
     Uuid topic_id = {};
     std::string topic_name = {};
     std::vector<int32_t> partitions = {};
     void Fields(FieldVisitor& fields) { KAFKA_FIELDS(topic_id, topic_name, partitions); }
   };
-  struct Assignment {
-    std::vector<Topic> topic_partitions = {};
-    void Fields(FieldVisitor& fields) { KAFKA_FIELDS(topic_partitions); }
-  };
-  struct Member {
-    std::string member_id = {};
-    std::optional<std::string> instance_id = {};
-    std::optional<std::string> rack_id = {};
-    int32_t member_epoch = 0;
-    std::string client_id = {};
-    std::string client_host = {};
-    std::vector<std::string> subscribed_topic_names = {};
-    std::optional<std::string> subscribed_topic_regex = {};
-    Assignment assignment = {};
-    Assignment target_assignment = {};
-    int8_t member_type = 1;  // 1: the member uses the KIP-848 consumer protocol
-    void Fields(FieldVisitor& fields) {
-      KAFKA_FIELDS(member_id, instance_id, rack_id, member_epoch, client_id, client_host,
-                   subscribed_topic_names, subscribed_topic_regex, assignment, target_assignment);
-      if (fields.Since(1)) KAFKA_FIELDS(member_type);
-    }
-  };
+  std::vector<Topic> topic_partitions = {};
+  void Fields(FieldVisitor& fields) { KAFKA_FIELDS(topic_partitions); }
+};
+
+template <typename DescribedMember>
+struct GroupDescribeResponse {
+  using Assignment = DescribedAssignment;
+  using Topic = Assignment::Topic;
+  using Member = DescribedMember;
   struct Group {
     ErrorCode error_code = ErrorCode::kNone;
     std::optional<std::string> error_message = {};
@@ -113,5 +103,25 @@ struct ConsumerGroupDescribeResponse {
   std::vector<Group> groups = {};
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(throttle_time_ms, groups); }
 };
+
+struct DescribedConsumer {
+  std::string member_id = {};
+  std::optional<std::string> instance_id = {};
+  std::optional<std::string> rack_id = {};
+  int32_t member_epoch = 0;
+  std::string client_id = {};
+  std::string client_host = {};
+  std::vector<std::string> subscribed_topic_names = {};
+  std::optional<std::string> subscribed_topic_regex = {};
+  DescribedAssignment assignment = {};
+  DescribedAssignment target_assignment = {};
+  int8_t member_type = 1;  // 1: the member uses the KIP-848 consumer protocol
+  void Fields(FieldVisitor& fields) {
+    KAFKA_FIELDS(member_id, instance_id, rack_id, member_epoch, client_id, client_host,
+                 subscribed_topic_names, subscribed_topic_regex, assignment, target_assignment);
+    if (fields.Since(1)) KAFKA_FIELDS(member_type);
+  }
+};
+using ConsumerGroupDescribeResponse = GroupDescribeResponse<DescribedConsumer>;
 
 }  // namespace eventlog::inline v1::kafka

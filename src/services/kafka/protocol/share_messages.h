@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kafka/protocol/api.h"
+#include "kafka/protocol/consumer_group_messages.h"
 #include "kafka/protocol/error_code.h"
 #include "kafka/protocol/topic_with.h"
 #include "kafka/protocol/wire.h"
@@ -30,24 +31,7 @@ struct ShareGroupHeartbeatRequest {
   }
 };
 
-struct ShareGroupHeartbeatResponse {
-  using Topic = TopicIdWith<int32_t>;
-  struct Assignment {
-    std::vector<Topic> topic_partitions = {};
-    void Fields(FieldVisitor& fields) { KAFKA_FIELDS(topic_partitions); }
-  };
-  int32_t throttle_time_ms = 0;
-  ErrorCode error_code = ErrorCode::kNone;
-  std::optional<std::string> error_message = {};
-  std::optional<std::string> member_id = {};
-  int32_t member_epoch = 0;
-  int32_t heartbeat_interval_ms = 0;
-  std::optional<Assignment> assignment = {};  // null: the assignment is unchanged
-  void Fields(FieldVisitor& fields) {
-    KAFKA_FIELDS(throttle_time_ms, error_code, error_message, member_id, member_epoch,
-                 heartbeat_interval_ms, assignment);
-  }
-};
+using ShareGroupHeartbeatResponse = GroupHeartbeatResponse<TopicIdWith<int32_t>>;
 
 struct ShareGroupDescribeRequest {
   static constexpr Api kApi = api::kShareGroupDescribe;
@@ -56,49 +40,20 @@ struct ShareGroupDescribeRequest {
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(group_ids, include_authorized_operations); }
 };
 
-struct ShareGroupDescribeResponse {
-  struct Topic {
-    Uuid topic_id = {};
-    std::string topic_name = {};
-    std::vector<int32_t> partitions = {};
-    void Fields(FieldVisitor& fields) { KAFKA_FIELDS(topic_id, topic_name, partitions); }
-  };
-  struct Assignment {
-    std::vector<Topic> topic_partitions = {};
-    void Fields(FieldVisitor& fields) { KAFKA_FIELDS(topic_partitions); }
-  };
-  struct Member {
-    std::string member_id = {};
-    std::optional<std::string> rack_id = {};
-    int32_t member_epoch = 0;
-    std::string client_id = {};
-    std::string client_host = {};
-    std::vector<std::string> subscribed_topic_names = {};
-    Assignment assignment = {};
-    void Fields(FieldVisitor& fields) {
-      KAFKA_FIELDS(member_id, rack_id, member_epoch, client_id, client_host, subscribed_topic_names,
-                   assignment);
-    }
-  };
-  struct Group {
-    ErrorCode error_code = ErrorCode::kNone;
-    std::optional<std::string> error_message = {};
-    std::string group_id = {};
-    std::string group_state = {};
-    int32_t group_epoch = 0;
-    int32_t assignment_epoch = 0;
-    std::string assignor_name = {};
-    std::vector<Member> members = {};
-    int32_t authorized_operations = INT32_MIN;
-    void Fields(FieldVisitor& fields) {
-      KAFKA_FIELDS(error_code, error_message, group_id, group_state, group_epoch, assignment_epoch,
-                   assignor_name, members, authorized_operations);
-    }
-  };
-  int32_t throttle_time_ms = 0;
-  std::vector<Group> groups = {};
-  void Fields(FieldVisitor& fields) { KAFKA_FIELDS(throttle_time_ms, groups); }
+struct DescribedShareMember {
+  std::string member_id = {};
+  std::optional<std::string> rack_id = {};
+  int32_t member_epoch = 0;
+  std::string client_id = {};
+  std::string client_host = {};
+  std::vector<std::string> subscribed_topic_names = {};
+  DescribedAssignment assignment = {};
+  void Fields(FieldVisitor& fields) {
+    KAFKA_FIELDS(member_id, rack_id, member_epoch, client_id, client_host, subscribed_topic_names,
+                 assignment);
+  }
 };
+using ShareGroupDescribeResponse = GroupDescribeResponse<DescribedShareMember>;
 
 // How a member acknowledges the records that it has acquired.
 enum class AcknowledgeType : int8_t {

@@ -1,6 +1,5 @@
 #include "kafka/request/state_topic.h"
 
-#include "base/error.h"
 #include "engine/call.h"
 #include "engine/topics/replay.h"
 #include "engine/topics/topic_manager.h"

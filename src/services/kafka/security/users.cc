@@ -6,7 +6,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "eventlog/random.h"
-#include "fmt/format.h"
 #include "format/preamble.h"
 
 namespace eventlog::inline v1::kafka {

@@ -8,7 +8,6 @@
 #include "engine/topics/topic_manager.h"
 #include "kafka/request/follower.h"
 #include "kafka/topics/known_configs.h"
-#include "net/address.h"
 
 namespace eventlog::inline v1::kafka {
 namespace {

@@ -4,7 +4,6 @@
 #include <filesystem>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "absl/time/clock.h"
 #include "eventlog/continuous_backup.h"

@@ -2,7 +2,6 @@
 #include "eventlog/health.h"
 
 #include <functional>
-#include <optional>
 #include <string>
 
 #include "eventlog/lineage.h"

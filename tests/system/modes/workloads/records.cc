@@ -1,7 +1,6 @@
 // Workloads that append records and read them back.
 #include <algorithm>
 #include <array>
-#include <map>
 #include <string>
 #include <vector>
 

@@ -2,7 +2,6 @@
 // missing.
 #include <algorithm>
 #include <map>
-#include <numeric>
 #include <string>
 #include <vector>
 
