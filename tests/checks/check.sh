@@ -14,8 +14,8 @@ coverage      branch coverage
 mutants       mutation testing
 fuzz          every fuzz target
 differential  2,000 random histories against Apache Kafka
-bookworm      the README on a fresh Debian 12
-trixie        the README on a fresh Debian 13
+bookworm      the README and the linters on a fresh Debian 12
+trixie        the README and the linters on a fresh Debian 13
 newest        the newest compiler and libraries of conda-forge
 hosts         a table of host projects
 released      the programs of the last release

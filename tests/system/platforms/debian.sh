@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # debian.sh <suite>: bootstraps a fresh Debian of this suite, such as trixie, and runs the commands
-# of the README in a clone of the last commit. Needs root, debootstrap and a Debian mirror.
+# of the README and the linters in a clone of the last commit. Needs root, debootstrap and a mirror.
 #
 # A run that fails or is interrupted keeps its system, and the next run reuses the builds in it.
 set -euo pipefail
@@ -20,7 +20,7 @@ else
   ln -sfn "$root" "$unfinished"
 fi
 
-for command in demo 'test core' test; do
+for command in demo 'test core' test 'format --check' tidy; do
   log=build/systems/$suite-${command// /-}.log
   started=$SECONDS
   status=0
