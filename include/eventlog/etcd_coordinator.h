@@ -35,6 +35,20 @@ struct EtcdCoordinatorOptions {
 // replica_lag_time_max, and etcd keeps every revision until it is compacted. Start etcd with
 // --auto-compaction-retention=1h, or it fills up within months.
 //
+// Set replica_lag_time_max to 5 s or more, because one unresponsive server in an etcd cluster can
+// delay a request by 3 s.
+//
+// AwaitLeadership returns the first two of these responses directly. The others appear in the
+// replica's status, and in the message when AwaitLeadership times out.
+// - 404 "page not found": etcd 3.4 disables its JSON gateway when started with --config-file. Add
+//   `enable-grpc-gateway: true` to that file.
+// - 400 "user name is empty": authentication is enabled, and a certificate is not sufficient. Set
+//   `user` and `password`.
+// - 503 "connection closed": with --client-cert-auth, etcd connects to itself using its server
+//   certificate. Add the clientAuth extended key usage to that certificate.
+// - 429 "database space exceeded": compact and defragment the database, then run `etcdctl alarm
+//   disarm`.
+//
 // InvalidArgument (kInvalidOption). Does not connect; requests to an unavailable etcd are retried.
 [[nodiscard]] absl::StatusOr<std::unique_ptr<Coordinator>> NewEtcdCoordinator(
     const EtcdCoordinatorOptions& options);

@@ -54,7 +54,7 @@ class Transport {
 //
 // Leadership is a lease that the leader renews in this value, by its own clock; an implementation
 // needs no notion of time. Implementations must be thread-safe, may block for a few seconds, and
-// must outlive every Replica that uses them.
+// must outlive every Replica that uses them. If the value is lost, the leader stores it again.
 class Coordinator {
  public:
   // The stored value and its version.
@@ -146,7 +146,7 @@ class Replica {
   [[nodiscard]] absl::Status Promote();
 
   // Returns the leader's address, or an empty string if it is unknown. May wait for an fsync, but
-  // not for the network.
+  // not for the network. An application on a follower can redirect its clients there.
   std::string leader() const;
   // Returns the staleness of this replica's state: zero on the leader, infinite before the first
   // contact with a leader. May wait for an fsync, but not for the network.

@@ -29,6 +29,8 @@ struct TcpTransportOptions {
 // descriptors). Transport::Serve returns InvalidArgument for an address that needs TLS or
 // `allow_local_users`, or cannot be resolved, and FailedPrecondition for one that is in use.
 // Transport::CheckReachable rejects 0.0.0.0, [::] and port 0 (kInvalidOption).
+//
+// A certificate that lists no extended key usage is valid for both.
 [[nodiscard]] absl::StatusOr<std::unique_ptr<Transport>> NewTcpTransport(
     const TcpTransportOptions& options = {});
 

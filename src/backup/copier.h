@@ -1,6 +1,10 @@
 // Copies a log into a new log directory, up to a consistent cut (an end offset for each partition,
 // see cut.h). If the log deletes a file before it is copied, the caller retries with a newer cut.
 // The retry keeps the segments that were already copied.
+//
+// Records that are in no segment yet are written to a new journal. The copy's checkpoint covers all
+// of its segments. A torn tail can only follow the checkpoint, so recovery never mistakes
+// corruption in a backup for a torn tail.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,10 @@
 // Keeps segments open that the log is likely to delete before a backup has read them. An open file
 // remains readable after its deletion.
+//
+// These are the segments of topics that were created during the run, and of partitions that lost a
+// segment in an earlier attempt. They are opened just before the journal is read. An event store's
+// segments are opened after that, so that a backup never has both a finished erasure and the erased
+// events.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,8 @@
 // The CLI commands. Each prints its results to `output` and returns the exit code. main.cc converts
 // an error Status into a message and an exit code, and flushes `output`.
+//
+// Commands that change a log use the public API, and those that read records open it read-only.
+// `stats`, `describe`, `verify` and the backup commands read the files without opening the log.
 #pragma once
 
 #include <cstdint>

@@ -4,6 +4,9 @@
 // The records of __share_group_state may be applied in any order and more than once (see
 // SharePartition::Apply). So a snapshot can be taken at any time: replaying the records from upto()
 // on over it reproduces the current state.
+//
+// Partition 0 of that topic stores the acknowledgements that must be fsynced. Partition 1 stores
+// deliveries, releases and the other acknowledgements, and a write to it never waits for an fsync.
 #pragma once
 
 #include <array>

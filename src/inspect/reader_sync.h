@@ -1,5 +1,8 @@
 // Decides when a reader fsyncs data that the writer may not have synced yet. A consumer must not
 // act on a record before it is synced, because a power loss could still remove the record.
+//
+// If the reader's fsync fails, the records stay hidden until the writer confirms them, and the
+// observer receives kStorageError.
 #pragma once
 
 #include "absl/functional/function_ref.h"

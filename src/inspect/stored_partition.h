@@ -1,5 +1,9 @@
 // Reads one partition's records from the log's files while another process may have the log open:
 // the records in segments, followed by those that are only in the arena or the journal.
+//
+// It merges them as recovery does (R15). Bytes that fail verification are not necessarily corrupt:
+// the writer may still be writing them, or may have reused their space. They are reported as
+// corrupt only if the files have stopped changing.
 #pragma once
 
 #include <cstdint>

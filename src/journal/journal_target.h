@@ -1,5 +1,10 @@
 // Decides how large the journal may grow before a checkpoint frees it. The target is small while
 // few records are written, and grows while checkpoints would otherwise be frequent.
+//
+// The target starts at 4 MiB. It is raised, up to journal_bytes, if the previous checkpoint ended
+// less than 5 s ago, or less than ten times its duration ago. Once the journal has stayed below
+// half of the target for at least 25 s, the next checkpoint shrinks it to 4 MiB. Close shrinks it
+// to 1 MiB.
 #pragma once
 
 #include <algorithm>

@@ -7,6 +7,11 @@
 //                                     +--- re-registers its consumers <-----+
 //
 // An owner that steps down for a guest's Kafka server searches too, as a guest.
+//
+// A guest reads the files for every call if the owner has no change table, if the table's liveness
+// mark is cleared, or if the partition has no entry. For a `process` topic, it reads the arena
+// first, and nothing else if the arena's records reach the announced end offset. A blocked consumer
+// is woken by a notification on the session; one that spins watches the table itself.
 #pragma once
 
 #include <atomic>

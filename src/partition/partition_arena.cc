@@ -1,6 +1,15 @@
 // Acquires arena chunks for appends with `process` durability. Records in a chunk survive a process
 // crash without the journal and are visible immediately. Segment space is reserved before a chunk
 // is used, so its records can always be written to the segment.
+//
+// When no chunk is free, the partition that has held a chunk the longest writes its records to its
+// segment, which frees that chunk. These appends bypass the arena, and become bulk writes or are
+// journaled without an fsync:
+// - appends larger than 16 KiB or batch_bytes, and appends to a partition whose earlier records are
+//   still waiting to be journaled;
+// - all appends, unless the file system is ext4, tmpfs, or XFS with reflinks disabled. Elsewhere, a
+//   file may share its blocks with a copy. Writing to mapped memory may then need new disk space,
+//   and a full disk would kill the process.
 #include <algorithm>
 #include <utility>
 

@@ -1,4 +1,7 @@
 // Writes recovered records to segments, and implements the two repair modes of recovery.
+//
+// A repair that must change a rolled segment copies it first, because a backup may have a hard link
+// to the same file.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,8 @@
 // Makes the log's checkpoints, one at a time. A checkpoint frees journal space, and makes new log
 // start offsets and leader epochs durable.
+//
+// A checkpoint notes the end of each partition's segments under the segment lock, and fsyncs them
+// without that lock, so appends continue.
 #pragma once
 
 #include <atomic>

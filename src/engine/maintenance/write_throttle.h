@@ -2,6 +2,12 @@
 // is half full, writes are spread over the rest of its space until a checkpoint ends (see
 // engine/maintenance/write_rate.h). Each write is then delayed a little, where otherwise all would
 // stop at a full journal until the end of the checkpoint.
+//
+// Send and pipelined Kafka requests count against that space when they are queued, and other writes
+// when they reach the journal. The less space there is, the longer each write is delayed, so do not
+// lower journal_bytes in a log with many busy partitions: a checkpoint needs an fsync for each.
+// Without a background thread there is no throttling, and the append that finds the journal full
+// makes the checkpoint.
 #pragma once
 
 #include <cstdint>

@@ -3,6 +3,9 @@
 // and the start and end offsets of their partitions. The follower then fetches the missing records,
 // partition by partition, while the leader keeps accepting writes. It receives those newer writes
 // as normal replication entries.
+//
+// The copy skips records that the leader deletes meanwhile, and is then finished only when the
+// follower has all earlier writes.
 #pragma once
 
 #include <cstdint>

@@ -6,6 +6,9 @@
 //
 // Lock order: run_mutex_, mutex_, then the locks of a SendQueue, then a producer's lock, then
 // ready_mutex_.
+//
+// By default, the task runs immediately. If the topic has a linger time, it runs when that time
+// expires, when a batch is full, or when Flush is called.
 #pragma once
 
 #include <atomic>

@@ -1,5 +1,9 @@
 // Exposes the topics, records and groups that another process writes, in a read-only log and in a
 // guest. It modifies no file.
+//
+// A topic's partitions are filled only when a call first needs that topic; until then, only the
+// positions of its journal groups are kept. Writes are rejected by LogRole::CheckWritable, and
+// again by ReadOnlyFiles.
 #pragma once
 
 #include <memory>

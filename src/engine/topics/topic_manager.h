@@ -1,5 +1,10 @@
 // Creates, alters and deletes topics. A topic is added to the catalog before its files are created,
 // and removed from the catalog before its files are deleted (R13).
+//
+// If a topic changes to `disk` durability, its existing records are made durable first. If a
+// catalog write fails partway, the log is poisoned, and Reopen reads the catalog from disk. Before
+// an added partition becomes visible, its first offset is committed for every group that reads the
+// topic, so that no group misses its records.
 #pragma once
 
 #include <cstdint>

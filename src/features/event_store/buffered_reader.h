@@ -1,6 +1,10 @@
 // Completes the reads of a command while erasures keep beginning. It collects the events of a query
 // up to a view that no erasure has invalidated, drops those erased during the read, and moves
 // the command to that view. That requires the command's earlier queries to have the same results.
+//
+// A command in a read-only log needs this, because it cannot make reservations. It buffers up to 1
+// GiB. Read, a poll and an export do not restart either: they continue with the records that were
+// appended concurrently, until a range of them has no gap.
 #pragma once
 
 #include <deque>

@@ -5,6 +5,10 @@
 //
 // Reservations affect only the timing of commits, never their conditions. So errors are ignored,
 // and a reservation that is not released in time, as after a kill, is skipped.
+//
+// A command reserves after 20 ms of conflicting attempts, or after erasures have repeatedly
+// restarted its reads. If its process is killed, the writers continue after at most 100 ms plus
+// four times the duration of its handler.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,11 @@
 // Decides whether the owner steps down for a guest, and keeps what the engine has prepared for it.
+//
+// The owner steps down for a guest that starts a Kafka server. It waits up to a second for running
+// calls (see Engine::PrepareStepDown), tells the guests which of them is the successor, closes its
+// writable files and releases the lock. The other processes leave the lock to the successor for 2
+// s, and reconnect as after a failover. The former owner does so too, which is why an owner also
+// registers its own consumers. Each ownership has a new owner ID, so that a suspended guest notices
+// that it has missed one.
 #pragma once
 
 #include <memory>

@@ -10,6 +10,8 @@
 // A message is encoded as its fields in declaration order. Numbers are varints, lists and strings
 // are length-prefixed, and a variant is prefixed with its index. Processes with different kProtocol
 // cannot share a log. Raise it in every release that changes a message or the shared memory.
+//
+// The Greeting states the protocol version. A guest with another version fails with kLocked.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,9 @@
 // Uploads a base, a few chunks at a time: the segments of a cut, and the manifest that lists them.
 // Segment bytes that the store already has are not read again.
+//
+// A new base reuses a chunk of the previous one if all segment data in that chunk is still current.
+// Small segments share a chunk, but a segment that is likely to change (an active or rewritten one,
+// or one of an internal topic) never shares a chunk with stable segments.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,7 @@
 // Uploads the parts of the next point while its records are being read, so that a backlog of any
 // size needs little memory.
+//
+// A point has parts if its records exceed 4 MiB. They are uploaded in parallel.
 #pragma once
 
 #include <cstdint>

@@ -10,6 +10,18 @@
 //   UploadingBase  -> NeedsBase      the log has deleted one of its segments
 //   Streaming      -> NeedsBase      no point can express the changes, or the store has lost
 //   objects
+//
+// A point waits for a new base in a new store, in a new generation, after an event store's erasure,
+// and after objects were lost. It also does if the log compacted records before they were uploaded,
+// or if, after power loss or a repair, it wrote different records at offsets that were already
+// uploaded.
+//
+// If the log deletes a file before it is read, the Shipper finds a new cut, which keeps that
+// partition's segments open. It cannot omit a deleted topic, because the application may have moved
+// the topic's records to another topic after the cut.
+//
+// Each point lists the partitions' end offsets, and all parts since its base. A restarted backup
+// therefore reads only a few points, and an audit lists only the objects that one point needs.
 #pragma once
 
 #include <atomic>

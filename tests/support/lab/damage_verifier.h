@@ -1,7 +1,7 @@
 // Verifies a log whose files were corrupted. Each record must be unchanged, fail with an error that
 // names a file, or be reported as lost. In a repair mode, only corrupt records may be lost.
-// Otherwise records may be lost only after a crash, in the cases that docs/guarantees.md lists as
-// undecidable.
+// Otherwise records may be lost only after a crash, in the cases that docs/reference/guarantees.md
+// lists as undecidable.
 #pragma once
 
 #include <string>

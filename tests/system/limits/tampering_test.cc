@@ -63,7 +63,8 @@ class Victim {
   std::vector<fs::path> Files() const {
     std::vector<fs::path> files;
     for (const auto& entry : fs::recursive_directory_iterator(directory_)) {
-      // Arena files are accessed by stores, which cannot return an error (see docs/guarantees.md).
+      // Arena files are accessed by stores, which cannot return an error (see
+      // docs/reference/guarantees.md).
       if (entry.is_regular_file() && entry.path().extension() != ".arena") {
         files.push_back(entry.path());
       }

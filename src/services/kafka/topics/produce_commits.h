@@ -1,6 +1,10 @@
 // Group commit for Produce requests. One worker thread waits for the batches of all requests that
 // have begun, so they share an fsync, whatever their partitions and connections. The requests that
 // begin during that fsync share the next one.
+//
+// A connection reads up to 64 requests ahead, but only a Produce request may start before the
+// earlier ones are answered. After the group commit, the batches are written to their segments
+// without an fsync.
 #pragma once
 
 #include <vector>

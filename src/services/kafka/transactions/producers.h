@@ -1,6 +1,10 @@
 // The state of idempotent producers: the sequence numbers of each producer's last batches, which
 // are used to deduplicate retries. Stored batches include their sequence numbers, so the state is
 // rebuilt from them after a restart. As in Kafka, a producer is forgotten after a day without use.
+//
+// A sequence number advances before its batch is durable, so a duplicate of a pending batch waits
+// for the original. After a batch is rolled back, the producer's later batches are rejected until
+// it retries that batch.
 #pragma once
 
 #include <cstdint>
