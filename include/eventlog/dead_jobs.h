@@ -45,7 +45,8 @@ struct DeadJob {
 // listed in the topic RemovalsTopicOf(name) until it can be deleted. A consumer of the
 // dead-letter topic still receives it, but this class and Redrive skip it.
 //
-// All methods block. They find a job through the group's index, the topic "<group>.job-index".
+// All methods block. They find a job through the group's index, the topic "<group>.job-index",
+// so a page or a single job costs the same however many jobs are dead.
 // Their errors are InvalidArgument (kInvalidOption: the group has no name, or the log is a Kafka
 // cluster), and those of Consumer::Poll. Without a dead-letter topic, there are no dead jobs.
 class DeadJobs {

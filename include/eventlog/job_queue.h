@@ -76,7 +76,8 @@ struct JobFilter {
 // A group records outcomes if the topic OutcomeTopicOf(group) exists. The write that dead-letters
 // or cancels a job then appends a record to that topic. Its key is the job's ID, its header
 // kStateHeader is the JobStateName, and its value is the reason. To store a result, append such a
-// record with the state "done" in the Write that accepts the job.
+// record with the state "done" in the Write that accepts the job. Create the outcome topic with
+// CleanupPolicy::kCompact.
 //
 // Errors of every method that returns a Status, in addition to its own: FailedPrecondition
 // (kClosed, kForked, as for Topic); NotFound (kUnknownTopic: the topic was deleted); DataLoss

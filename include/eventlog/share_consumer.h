@@ -122,6 +122,7 @@ class ShareConsumer {
   // FailedPrecondition (kNotHeld); NotFound (kUnknownTopic).
   [[nodiscard]] absl::Status GiveBack(const RecordView& record);
   // Like the above, but the record is available after `delay`, or after the next owner failover.
+  // Use it for a job that this worker cannot process, so that its next Poll does not take it again.
   [[nodiscard]] absl::Status GiveBack(const RecordView& record, absl::Duration delay);
   // Declares that a held job cannot be the cause if this process dies, for example because it runs
   // in a child process. It is then retried after its backoff, without isolation. Does not sync.

@@ -22,7 +22,9 @@ __all__ = ["arun_jobs", "in_memory", "run_jobs"]
 def in_memory(*, now: datetime | None = None) -> Iterator[None]:
     """Inside the block, `eventlog.open` returns a log in memory for each directory. Import the application there.
 
-    The logs stay usable after the block. With `now`, only `Log.advance` moves their clocks.
+    The logs stay usable after the block. With `now`, only `Log.advance` moves their clocks. The library freezegun
+    affects neither a log's clock nor the timeouts of queues and consumers. To test retries, pass `timeout=0` to
+    `Log.queue`: `run` then returns as soon as no job is due or running.
     """
 
     @cache

@@ -180,7 +180,7 @@ def test_the_page_works_as_printed(
     project.manage("startproject", "mysite", ".")
     (tmp_path / "shop").mkdir()
     (tmp_path / "shop/__init__.py").touch()
-    page = read("docs/python/django.md")
+    page = read("docs/guides/django-and-fastapi.md").split("\n## Events in FastAPI\n")[0]
     if frameworks()[0] == "django_tasks":
         page = page.replace("django.tasks", "django_tasks").replace('"shop"]', '"shop", "django_tasks"]')
     python = re.compile(r"^```python\n# (\S+)\n(.*?)^```", re.DOTALL | re.MULTILINE)

@@ -271,7 +271,7 @@ def test_killed_workers_enqueue_each_tick_exactly_once(processes: Processes, dir
 
 
 def test_the_page_works_as_printed(tmp_path: Path, processes: Processes) -> None:
-    assert Terminal(processes, tmp_path).follow(read("docs/python/schedules.md")) == 3
+    assert Terminal(processes, tmp_path).follow(read("docs/reference/job-rules.md")) == 1
 
 
 @pytest.mark.parametrize(

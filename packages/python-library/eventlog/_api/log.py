@@ -234,6 +234,10 @@ class Log:
         is replaced, or without `processes` this returns. around: is called with each job, and returns a context
         manager that encloses the task. around_child: returns one that encloses all jobs of a child process.
 
+        `around` runs in the task's thread or process, and may be asynchronous for an `async def` task. If it suppresses
+        the task's exception, the job is done. If entering `around_child` fails, this raises. Without `processes`, that
+        hook is not called.
+
         On the main thread, a signal lets the jobs of all runs in the process finish. A second one logs the jobs that
         are still running, and raises `KeyboardInterrupt` or `SystemExit`.
         """
@@ -253,6 +257,7 @@ class Log:
 
         Leaving the block waits for the running jobs. If the worker fails, it logs the error and restarts. A thread
         whose task ignores its time limit is replaced. It handles no signals, and ignores the `timeout` of the queues.
+        It enqueues scheduled tasks too. A failed worker restarts after five seconds.
         """
         from eventlog._worker.working import working
 

@@ -46,7 +46,16 @@ class Reject(Exception):
 
 
 class TimeLimitExceeded(BaseException):
-    """Raised in a task that has reached its `time_limit`. `except Exception` does not catch it."""
+    """Raised in a task that has reached its `time_limit`. `except Exception` does not catch it.
+
+    If the task returns anyway, the job is done. A task on the event loop is cancelled instead. In a child process,
+    SIGALRM also interrupts a blocking call. When the task has ended, or after five seconds, the child is replaced and
+    its subprocesses are killed.
+
+    On a thread, it is raised when the task next executes Python code, which does not end a blocking call. If the task
+    still runs after five seconds, the worker finishes its other jobs, and `Log.run` raises an `Error` that names the
+    job. `Log.working` logs the job instead, and continues with a new thread.
+    """
 
     def __init__(self, message: str = "the task has reached its time limit") -> None:
         super().__init__(message)

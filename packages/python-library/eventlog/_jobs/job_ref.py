@@ -40,7 +40,7 @@ class JobRef[R]:
     """A reference to a stored job, from `Task.options` or `Queue.job`. To pass it on, pass its `id`.
 
     Each property reads the current state, and may block. Once retention has deleted the information, it raises `Error`
-    ("UNKNOWN_JOB").
+    ("UNKNOWN_JOB"). To read an annotated argument or result, import the task's module.
     """
 
     def __init__(self, outcomes: Outcomes, id: str, record: Record | None = None, stored_id: str | None = None) -> None:
@@ -60,10 +60,15 @@ class JobRef[R]:
 
     @property
     def id(self) -> str:
+        """Never refers to another job, even after a restore. For a job in an outbox, it is known before the commit."""
         return self._id
 
     @property
     def state(self) -> JobState:
+        """One of "delayed" (also between retries), "waiting", "running", "done", "dead", "cancelled" and "finished".
+
+        A job is "finished" if it has no outcome: a plain `put` has stored the job, or retention has deleted its result.
+        """
         if (pending := self._pending()) is not None:
             return "waiting" if self._due_of(pending) is None else "delayed"
         return cast(JobState, self._describe().state)

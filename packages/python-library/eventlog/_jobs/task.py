@@ -41,13 +41,18 @@ class Task[**P, R]:
 
         Arguments can be JSON values, tuples, `UUID`, `datetime`, `date`, `timedelta`, `Decimal` and `bytes`. With an
         annotation, they can also be whatever an event can contain, such as a dataclass. Each arrives equal and with
-        the same types, or `put` raises.
+        the same types, or `put` raises. This holds at any depth, and for dict keys.
+
+        A `StrEnum` or an `IntEnum` needs its annotation. Convert an instance of any other subclass, such as a
+        `defaultdict` or a named tuple. Only a subclass of `UUID`, such as asyncpg's, arrives as its base class. As in
+        an event, a `datetime` in an annotated value keeps its UTC offset, but not its zone. Results follow the return
+        annotation, except that an equal value of the base class stands in for a subclass.
         """
         value, queue = self._encode(args, kwargs), self._queue
         return queue.topic.append(value, headers=self._headers, timestamp=queue.due(self._when))
 
     def send(self, /, *args: P.args, **kwargs: P.kwargs) -> Awaitable[int]:
-        """`put` for asyncio."""
+        """`put` for asyncio. It starts immediately and returns a future, so it needs no `create_task`."""
         value, queue = self._encode(args, kwargs), self._queue
         return queue.topic.send(value, headers=self._headers, timestamp=queue.due(self._when))
 
@@ -94,6 +99,14 @@ class Task[**P, R]:
         waits to start or to be retried, `put` returns it instead of storing another. unique_until: with "end", so does
         a running one; with "start", one that is scheduled for a later time does not. headers: for `Job.headers`, such
         as a request's ID.
+
+        By default, a running unique job may have read old data, so `put` stores one more, which starts after it. A
+        redrive does not check for duplicates. The first use of `unique` enables the key index of the queue's topic. A
+        topic with several partitions must have been created with `key_index=True`.
+
+        The write that marks the job as done stores its result in the topic `<group>.job-outcomes`. If the result has an
+        unsupported type or exceeds 1 MiB, the job is still done: the worker logs an error, and `result` raises
+        `NoResult`.
         """
         if at is not None and delay is not None:
             raise ValueError("at cannot be combined with delay")

@@ -55,7 +55,10 @@ class Write:
         return self
 
     def put[**P](self, task: Task[P, Any] | TrackedTask[P, Any], /, *args: P.args, **kwargs: P.kwargs) -> Self:
-        """Adds a job, as for `Task.put`. A unique job that another one covers makes the write raise `Conflict`."""
+        """Adds a job, as for `Task.put`. A unique job that another one covers makes the write raise `Conflict`.
+
+        There is no conflict if the same write finishes that other job.
+        """
         self._check_open()
         call = call_of(task, args, kwargs)
         if not call.is_tracked:
@@ -66,7 +69,10 @@ class Write:
         return self
 
     def done(self, record: Record) -> Self:
-        """Marks a job or record as done if this write succeeds. In a group, earlier records are then done too."""
+        """Marks a job or record as done if this write succeeds. In a group, earlier records are then done too.
+
+        A task can pass `current_job()`, except in a child process. The job's result is then None.
+        """
         self._check_open()
         if isinstance(record, Job):
             self._jobs.append(record)

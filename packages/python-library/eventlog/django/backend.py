@@ -23,6 +23,8 @@ from eventlog.django._store import Store
 class EventlogBackend(BaseTaskBackend):
     """Stores each Django queue in the job queue `django.<name>` of a log, which it opens on first use.
 
+    The log is reopened after a fork, so `gunicorn --preload` and uWSGI need no configuration.
+
     Workers poll the queues in order. The option 'priorities' maps the priority of a task to a queue.
     """
 
@@ -48,13 +50,21 @@ class EventlogBackend(BaseTaskBackend):
 
     @property
     def outbox(self) -> eventlog.Outbox:
-        """The outbox of the option 'database', for its backlog, and for events that go to the backend's log."""
+        """The outbox of the option 'database', for its backlog, and for events that go to the backend's log.
+
+        Its relay runs in the workers and in the processes that enqueue jobs, on one connection with the database's
+        Django settings. In PostgreSQL, the table follows `search_path`, so projects in separate schemas have their own.
+        """
         if (outbox := self._store.outbox()) is None:
             raise ImproperlyConfigured("an outbox needs the option 'database', and a log that is not in memory")
         return outbox
 
     def enqueue[T](self, task: Task[..., T], args: Sequence[Any], kwargs: Mapping[str, Any]) -> TaskResult[T]:
-        """Stores the job when the caller's open transactions commit, or immediately if there are none."""
+        """Stores the job when the caller's open transactions commit, or immediately if there are none.
+
+        If storing it after the commit fails, the `atomic` block raises the error. The transaction that wraps a
+        `TestCase` does not delay it.
+        """
         self.validate_task(task)
         result = new_result(task, args, kwargs, id="", status=TaskResultStatus.READY, enqueued_at=None)
         at = task.run_after
@@ -84,7 +94,11 @@ class EventlogBackend(BaseTaskBackend):
 
         burst: returns when no job is due. worker_id: for `TaskResult.worker_ids`; by default the host and the process
         ID. The other arguments are those of `Log.run`. With a log in memory, the tasks use the caller's database
-        connections.
+        connections. With `processes`, the worker closes its connections and connection pools before it forks.
+
+        It registers the tasks of all loaded modules, and imports any other task by the name in its job. The command
+        prints messages about its start and its tasks, except with `--verbosity 0`, if `LOGGING` configures the logger,
+        or under `call_command` without `stdout`.
         """
         names = [self._check_queue(name) for name in dict.fromkeys(queues)] or self._options.queues
         if not (tasks := discover_tasks(self._options)):
