@@ -73,6 +73,40 @@ struct ContinuousBackupDescription {
 //
 // Thread-safe; movable while no method runs. Must not be used in a forked child. With a manual
 // clock it has no thread: CatchUp does all due work on the calling thread, and does not retry.
+//
+// At startup, the backup checks that the store returns the data that was written to it, and rejects
+// a second write to the same name. It stops if either check fails, or if the credentials or the
+// region are wrong. If the store rejects the credentials later, it rereads them and retries. After
+// a restart or an outage, it uploads only what the store lacks.
+//
+// While the store is unreachable, slow or full, the backup is behind, stores no restore points, and
+// retries after at most 5 s. A request that transfers nothing for 10 s is abandoned. Records that
+// retention deletes before they are uploaded are missing from the store too, which causes a
+// warning. To avoid that, the backup keeps up to 128 segments open (at most an eighth of the
+// descriptor limit). If the log replaces even more during every attempt, the backup warns that it
+// cannot store a restore point; raise segment.bytes of that topic. A corrupt segment is never
+// uploaded: the backup stays behind until the log is repaired.
+//
+// A restore starts from a base, a snapshot of the log. The backup makes a new base after 3,600
+// restore points, after 128 MiB of changes, or after a day in which the log changed, and so uploads
+// each new record a second time. A base packs pieces smaller than 256 KiB into shared objects, and
+// uploads such an object again if one of its pieces changes.
+//
+// Missing and truncated objects are replaced, and old restore points expire, within an hour if the
+// log changes, and otherwise within a day. Expiry also runs at startup, and at least four times per
+// `keep`. If the subdirectories of a directory store are deleted, restart the backup.
+//
+// Restore points are dated by this machine's clock, and a wrong clock misdates only those that are
+// made while it is wrong. When the clock is set back by less than 5 s, each point is dated one
+// millisecond after the previous one, until the clock has caught up. A larger step causes a
+// warning, and dates repeat. A restore to a time in that range warns too, and selects the point
+// with the latest date at or before that time.
+//
+// Expiry does not rely on these dates, so a clock jump expires nothing early. The age of a point is
+// the backup's running time since it was stored, plus the wall-clock gaps between runs. Each gap
+// counts as at most one day, or `keep` if that is less. A clock jump can look like a gap, so a
+// point expires only when its age exceeds `keep` plus the longest counted gap. If runs are more
+// than a day apart, points are therefore kept for longer than `keep`.
 class ContinuousBackup {
  public:
   // Starts a backup, and returns without waiting for the store. InvalidArgument (kInvalidOption);
@@ -106,6 +140,13 @@ class ContinuousBackup {
 };
 
 // Returns the status as metrics in the Prometheus text format, version 0.0.4.
+//
+// eventlog_backup_lag_seconds is `lag`, which also grows if the backup hangs.
+// eventlog_backup_current is 0 if the last attempt failed or the lag exceeds the interval by more
+// than 5 s, and otherwise 1. eventlog_backup_fenced is 1 if the backup was fenced.
+// eventlog_backup_errors_total, eventlog_backup_points_total and
+// eventlog_backup_uploaded_bytes_total count from the start. An object that disappears from the
+// store affects them only after a delay, so use CheckStore too.
 [[nodiscard]] std::string PrometheusText(const ContinuousBackupDescription& description);
 
 // A state of the log that a store can restore.
@@ -168,6 +209,12 @@ struct StoreRestoreOptions {
 // the last restorable time; AlreadyExists: the directory is not empty, or has `topic`;
 // FailedPrecondition: the store needs another key; the errors of the store and the file system;
 // and, with `topic`, those of Log::Open.
+//
+// Without `resume`, it needs only s3:ListBucket and s3:GetObject, as does CheckStore. `at` must not
+// be in the future. If the backup was stopped or lagging at that time, a warning names the restore
+// points before and after it. If the newest restore point itself is corrupt, its offsets are
+// unknown, so `salvage` reports the lost time range instead. Opening the restored log for writing
+// applies retention as in a log that has been closed since the restore point.
 [[nodiscard]] absl::StatusOr<RestorePoint> RestoreFromStore(const StoreRestoreOptions& options);
 
 // Checked by CheckStore.
@@ -200,6 +247,9 @@ struct StoreDescription {
 // of that point that are missing or truncated, but not other corruption. Fails like
 // RestoreFromStore and ContinuousBackup::Start, and with FailedPrecondition if the store belongs to
 // another log or history.
+//
+// `eventlog backup-status` also reports a newest restore point that is dated more than 5 minutes in
+// the future.
 [[nodiscard]] absl::StatusOr<StoreDescription> CheckStore(const StoreCheckOptions& options);
 
 }  // namespace eventlog::inline v1

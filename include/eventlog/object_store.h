@@ -86,9 +86,10 @@ struct S3StoreOptions {
 [[nodiscard]] absl::StatusOr<std::shared_ptr<ObjectStore>> S3Store(S3StoreOptions options);
 
 // Returns a store that encrypts and authenticates the objects of `store` with AES-256-GCM. Their
-// names and sizes stay visible. `key_file` has one line with at least 32 random characters. Reading
-// fails with FailedPrecondition if an object has another key or is not encrypted. Link
-// eventlog::encrypted_store. InvalidArgument (kInvalidOption): the key is unreadable or too short.
+// names, sizes and upload times stay visible. `key_file` has one line with at least 32 random
+// characters. Reading fails with FailedPrecondition if an object has another key or is not
+// encrypted. Link eventlog::encrypted_store. InvalidArgument (kInvalidOption): the key is
+// unreadable or too short.
 [[nodiscard]] absl::StatusOr<std::shared_ptr<ObjectStore>> EncryptedStore(
     std::shared_ptr<ObjectStore> store, const std::string& key_file);
 

@@ -10,7 +10,7 @@
 
 namespace eventlog::inline v1::internal {
 
-// The name that debuggers and profilers show. docs/operations.md lists them.
+// The name that debuggers and profilers show. docs/reference/monitoring.md lists them.
 class ThreadName {
  public:
   template <std::size_t kBytes>

@@ -7,6 +7,9 @@
 // - the size of the journal, whose records a checkpoint or a recovery must copy to segments;
 // - twice the minimum, which is a block for each partition plus the size of the checkpoint;
 // - a share of the stored records, for dead letters and the results of jobs.
+//
+// It has at least 0.5 MiB. The journal starts at 0.25 MiB, and grows beyond 4 MiB only while it
+// occupies at most a sixteenth of the available space, because the reserve grows with it.
 #pragma once
 
 #include <atomic>

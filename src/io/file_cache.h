@@ -7,6 +7,10 @@
 //   because the caller may have called MarkDirty but not written yet.
 // - The mutex is never held during an fdatasync. At most one fdatasync runs per path, and a
 //   concurrent Sync of that path waits for it instead of returning early.
+//
+// Dirty files never use more than half of the process's descriptor limit, and files are closed if
+// fewer than eight descriptors are free. select(2) fails for descriptors from 1,024 on, so if the
+// limit is higher, the log moves all but 64 of its open files above 1,023.
 #pragma once
 
 #include <cstddef>

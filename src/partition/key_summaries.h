@@ -8,6 +8,10 @@
 //   This is checked whenever the segment list changes, so any process may change segments without
 //   updating the summaries.
 // - Summaries are optional. Segments that no valid summary covers are searched individually.
+//
+// A merge writes the new summary before it deletes the old ones, so summaries temporarily need up
+// to twice their usual space: 12 to 24 bytes for each distinct key of a segment (12 if every record
+// has a different key).
 #pragma once
 
 #include <cstdint>

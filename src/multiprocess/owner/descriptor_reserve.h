@@ -1,6 +1,17 @@
 // Keeps the connections of guests from using the owner's last file descriptors. Each kind of use
 // must leave enough for the kinds that it depends on: a guest's session is useless without a
 // request line, and both are useless if the owner cannot open the log's files.
+//
+// A guest normally has two connections. It opens more if its threads write concurrently, and closes
+// those after about 5 s without use. It opens none once the existing ones use a quarter of the
+// owner's descriptor limit, or of its own; its threads then take turns.
+//
+// An owner that is close to its limit first closes cached files, and then limits the request lines.
+// Guests wait for one for up to 30 s, in the order of their arrival. If that is not enough, Open
+// fails with ResourceExhausted in each new guest until a connected one closes the log. If the
+// owner's application has used up the descriptors, a guest's write fails with the same error after
+// 5 s, or after 30 s if the guest has recently waited for its turn. In a failover, a process whose
+// limit is below 256 waits 100 ms, so that another process can become the owner first.
 #pragma once
 
 #include "absl/status/status.h"

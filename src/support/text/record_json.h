@@ -4,6 +4,16 @@
 //    "timestamp_ms":1795277280000,"key":"order-1","value":null,"headers":[["trace","a1"]]}
 //
 // Keys, values and header fields are strings, null, or {"base64":"..."} if they are not UTF-8.
+//
+// To store a value that is itself an object of the form {"base64":"..."}, pass its JSON text as a
+// string. Any other JSON value is stored without the whitespace between its tokens.
+//
+// `produce` reads UTF-8. It also converts UTF-16 that begins with a byte-order mark, and drops the
+// mark. It rejects UTF-32. Lines in any other encoding are stored as bytes, with a warning.
+//
+// On a terminal, the CLI escapes control characters, including bidirectional controls, so that a
+// record cannot manipulate the display. Tables, lists and messages always escape line feeds and
+// tabs in names; --json prints the exact names.
 #pragma once
 
 #include <cstddef>

@@ -3,6 +3,9 @@
 Such a job is given back, which uses no try. The outcome topic stores when a worker first did that, so that the job
 becomes a dead letter after the queue's `unknown_task_timeout`, however often the workers restart. It also stores
 whether the task is still missing: a worker that has it says so, and the time starts again.
+
+The worker logs one warning per job. The job is redelivered after a second, and then at growing intervals of up to a
+minute.
 """
 
 import math

@@ -1,4 +1,5 @@
-// The web console: a browser page that shows a log while it is in use. See docs/operations.md.
+// The web console: a browser page that shows a log while it is in use. See
+// docs/reference/monitoring.md.
 //
 // All data requests use POST, because browsers always send the Origin header with a POST. The
 // server uses that header to reject requests from other websites, even if their host name resolves

@@ -1,5 +1,11 @@
 // Shows, cancels and retries the jobs of a work queue. Each request names the queue with the
 // parameters `group` and `topic`. All functions block.
+//
+// The routes are POST /console/jobs, job, cancel, purge, dead, retry and discard, in the order of
+// the functions below, and have no request body. `limit` is 100 by default, and at most 1,000. In a
+// page, `more` tells whether another page exists, and `last` is the `after` of that page. An
+// unknown job, or for retry and discard one that is not dead, is a 404. A change is a 403 if the
+// log is read-only, which includes a follower.
 #pragma once
 
 #include "kafka/console/console_log.h"

@@ -1,4 +1,4 @@
-// The Prometheus metrics endpoint. docs/operations.md lists the metrics.
+// The Prometheus metrics endpoint. include/eventlog/metrics.h lists the metrics.
 #pragma once
 
 #include <memory>
