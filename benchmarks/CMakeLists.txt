@@ -8,7 +8,7 @@ pkg_check_modules(ROCKSDB REQUIRED IMPORTED_TARGET rocksdb)
 pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3)
 find_package(leveldb REQUIRED)
 
-# The README's example, with everything statically linked except the system libraries.
+# examples/quickstart.cc, with everything statically linked except the system libraries.
 pkg_check_modules(LINKED_IN REQUIRED
   absl_any_invocable absl_cord absl_status absl_statusor absl_strings absl_time libxxhash liblz4)
 add_executable(static_example ${PROJECT_SOURCE_DIR}/examples/quickstart.cc)

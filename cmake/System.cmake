@@ -1,4 +1,4 @@
-# Rejects unsupported systems and options. See docs/platforms.md.
+# Rejects unsupported systems and options. See docs/reference/limits.md.
 if(NOT CMAKE_SYSTEM_NAME MATCHES "^(Linux|Darwin|Windows)$")
   message(FATAL_ERROR "eventlog supports Linux, macOS and Windows, not ${CMAKE_SYSTEM_NAME}")
 elseif(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")

@@ -1,4 +1,4 @@
-# Runs the self-tests on real systems. See docs/platforms.md.
+# Runs the self-tests on real systems. See docs/reference/limits.md.
 name: Platforms
 on:
   push:

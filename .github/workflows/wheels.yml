@@ -1,4 +1,4 @@
-# Runs the self-test of each wheel of a GitHub release on a real system. See docs/platforms.md.
+# Runs the self-test of each wheel of a GitHub release on a real system. See docs/reference/limits.md.
 name: Wheels
 on:
   release:

@@ -8,7 +8,7 @@ namespace {
 absl::Status NoLibrary() {
   return absl::UnimplementedError(
       "this executable was built without librdkafka; install the package eventlog-full, or build "
-      "from source (docs/howto/build.md)");
+      "from source (docs/install.md)");
 }
 
 }  // namespace

@@ -7,7 +7,7 @@ namespace {
 absl::Status NoConnectors() {
   return absl::UnimplementedError(
       "this executable was built without connectors; install the package eventlog-full, or build "
-      "from source (docs/howto/build.md)");
+      "from source (docs/install.md)");
 }
 
 }  // namespace

@@ -55,7 +55,7 @@ if(missing)
     "  Alpine:         apk add g++ linux-headers python3-dev abseil-cpp-dev fmt-dev "
     "xxhash-dev lz4-dev\n"
     "  macOS:          xcode-select --install; brew install abseil fmt xxhash lz4\n"
-    "  Windows:        see docs/platforms.md\n"
+    "  Windows:        see docs/reference/limits.md\n"
     "For libraries in another location, set the environment variable CMAKE_PREFIX_PATH.")
 endif()
 

@@ -47,7 +47,8 @@ int SyncFileSystem(int fd) {
   return result == 0 ? 0 : -1;
 }
 
-// Apple does not document which processes receive a write-back error. See docs/platforms.md.
+// Apple does not document which processes receive a write-back error. See
+// docs/reference/limits.md.
 bool MayReadersSync() { return true; }
 
 // Only space after the end of the file can be reserved. APFS needs new space for an overwrite too.

@@ -65,18 +65,12 @@ OptionsPage ReadOptionsPage(const std::string& path) {
   const std::string text = ReadFileText(SourcePath(path));
   OptionsPage page;
   std::vector<OptionRow>* rows = nullptr;
-  std::vector<std::string> columns;
   for (const std::string_view line : tidy::Lines(text)) {
     if (line.starts_with("## ")) rows = &page[std::string(line.substr(3))];
-    if (rows == nullptr || !line.starts_with("| ")) continue;
+    if (rows == nullptr || !line.starts_with("| `")) continue;
     const std::vector<std::string> cells = CellsOf(line);
-    if (!cells[0].starts_with('`')) {
-      columns = cells;
-      continue;
-    }
-    EVENTLOG_ASSERT(cells.size() == columns.size() && columns[1] == "default");
-    const bool has_values = columns[2] == "values";
-    rows->push_back({SplitWords(cells[0]), cells[1], has_values ? cells[2] : ""});
+    EVENTLOG_ASSERT(cells.size() == 4);
+    rows->push_back({SplitWords(cells[0])[0], cells[1], cells[2], cells[3]});
   }
   return page;
 }

@@ -1,4 +1,4 @@
-// Parses the options pages of the documentation, and the same options in the public headers.
+// Parses the options page of the documentation, and the same options in the public headers.
 #pragma once
 
 #include <map>
@@ -10,9 +10,10 @@ namespace eventlog::test {
 
 // A row of the page.
 struct OptionRow {
-  std::vector<std::string> names;  // without backticks
-  std::string default_value;       // the cell's text, verbatim
-  std::string values;              // also verbatim; empty if there are no limits
+  std::string name;           // without backticks
+  std::string default_value;  // the cell's text, verbatim
+  std::string values;         // also verbatim; empty if there are no limits
+  std::string description;    // also verbatim
 };
 // Rows by struct name, which is the heading above the tables.
 using OptionsPage = std::map<std::string, std::vector<OptionRow>>;

@@ -1,4 +1,4 @@
-// Checks the options pages against the code: each default, and each limit together with the first
+// Checks the options page against the code: each default, and each limit together with the first
 // value beyond it.
 #include <sqlite3.h>
 
@@ -51,29 +51,21 @@ const OptionsPage& Reference() {
   static const OptionsPage page = ReadOptionsPage("docs/reference/options.md");
   return page;
 }
-// The hand-written page, with the most common options and the topic configs.
-const OptionsPage& Selection() {
-  static const OptionsPage page = ReadOptionsPage("docs/options.md");
-  return page;
+
+// Returns the row of an option such as "LogOptions::memory", or null.
+const OptionRow* FindRow(const std::string& option) {
+  const std::size_t colons = option.find("::");
+  for (const OptionRow& row : Reference().at(option.substr(0, colons))) {
+    if (row.name == option.substr(colons + 2)) return &row;
+  }
+  return nullptr;
 }
 
-// Returns the rows for an option such as "LogOptions::memory" on both pages.
-std::vector<OptionRow> RowsOf(const std::string& option) {
-  const std::size_t colons = option.find("::");
-  std::vector<OptionRow> found;
-  for (const OptionsPage* page : {&Reference(), &Selection()}) {
-    const auto rows = page->find(option.substr(0, colons));
-    if (rows == page->end()) continue;
-    for (const OptionRow& row : rows->second) {
-      const auto& names = row.names;
-      if (std::find(names.begin(), names.end(), option.substr(colons + 2)) != names.end()) {
-        found.push_back(row);
-      }
-    }
-  }
+const OptionRow& RowOf(const std::string& option) {
+  const OptionRow* row = FindRow(option);
   INFO(option);
-  REQUIRE_FALSE(found.empty());
-  return found;
+  REQUIRE(row != nullptr);
+  return *row;
 }
 
 bool IsInvalid(const absl::Status& status) {
@@ -358,10 +350,21 @@ std::string ConfigNumber(double amount) {
   return std::isinf(amount) ? "-1" : fmt::format("{:.17g}", amount);
 }
 
-// Converts a cell of the page to a value for SetConfig.
-std::string ConfigText(const std::string& cell) {
-  if (cell.starts_with('`')) return SplitWords(cell)[0];
+// Converts a default of the page, such as "kDisk" or "64 MiB", to a value for SetConfig.
+std::string ConfigText(std::string cell) {
+  if (cell.starts_with('k')) {
+    cell[1] = static_cast<char>(std::tolower(static_cast<unsigned char>(cell[1])));
+    return cell.substr(1);
+  }
+  if (cell == "false") return cell;
   return cell == "none" ? "" : ConfigNumber(ParseAmount(cell).value);
+}
+
+// Returns the row of the field that sets a config, such as `linger` for "linger.ms", or null.
+const OptionRow* FieldOf(std::string config) {
+  if (config.ends_with(".ms")) config.resize(config.size() - 3);
+  std::replace(config.begin(), config.end(), '.', '_');
+  return FindRow("TopicOptions::" + config);
 }
 
 absl::Status UseConfig(const std::string& config, const std::string& value) {
@@ -376,7 +379,7 @@ bool IsNumber(const OptionField& field) {
   return field.type == "int32_t" || field.type == "int64_t" || field.type == "absl::Duration";
 }
 
-// Returns the default of a non-numeric field as the pages write it, without backticks and link
+// Returns the default of a non-numeric field as the page writes it, without backticks and link
 // targets.
 std::string DefaultOf(const OptionField& field) {
   if (field.type.ends_with("Options") || field.type.ends_with("Tuning")) {
@@ -390,11 +393,6 @@ std::string DefaultOf(const OptionField& field) {
   return value;
 }
 
-std::vector<std::string> Sorted(std::vector<std::string> names) {
-  std::sort(names.begin(), names.end());
-  return names;
-}
-
 TEST_CASE("the options reference lists exactly the options in the headers", "[docs]") {
   const auto structs = ReadOptionFields();
   REQUIRE(structs.size() > 10);
@@ -405,12 +403,12 @@ TEST_CASE("the options reference lists exactly the options in the headers", "[do
     std::vector<std::string> expected;
     std::vector<std::string> found;
     for (const OptionField& field : fields) expected.push_back(field.name);
-    for (const OptionRow& row : Reference().at(name)) found.push_back(row.names[0]);
+    for (const OptionRow& row : Reference().at(name)) found.push_back(row.name);
     CHECK(found == expected);
   }
 }
 
-TEST_CASE("the options pages list the default and allowed values of every option", "[docs]") {
+TEST_CASE("the options reference lists the default and allowed values of every option", "[docs]") {
   const auto enums = ReadEnumerators();
   const std::vector<NumericOption> trials = NumericOptions();
   for (const auto& [name, fields] : ReadOptionFields()) {
@@ -425,17 +423,16 @@ TEST_CASE("the options pages list the default and allowed values of every option
       }
       const std::string type =
           std::regex_replace(field.type, std::regex("std::optional<(.*)>"), "$1");
-      for (const OptionRow& row : RowsOf(option)) {
-        INFO(option << " | " << row.default_value << " | " << row.values);
-        std::string default_value =
-            std::regex_replace(row.default_value, std::regex(R"(\]\(.*)"), "]");
-        std::erase(default_value, '`');
-        CHECK(default_value == DefaultOf(field));
-        if (enums.contains(type)) {
-          CHECK(SplitWords(row.values) == enums.at(type));
-        } else if (!row.values.empty()) {  // "never empty"
-          CHECK_THAT(field.comment, Catch::Contains(row.values, Catch::CaseSensitive::No));
-        }
+      const OptionRow& row = RowOf(option);
+      INFO(option << " | " << row.default_value << " | " << row.values);
+      std::string default_value =
+          std::regex_replace(row.default_value, std::regex(R"(\]\(.*)"), "]");
+      std::erase(default_value, '`');
+      CHECK(default_value == DefaultOf(field));
+      if (enums.contains(type)) {
+        CHECK(SplitWords(row.values) == enums.at(type));
+      } else if (!row.values.empty()) {  // "never empty"
+        CHECK_THAT(field.comment, Catch::Contains(row.values, Catch::CaseSensitive::No));
       }
     }
   }
@@ -443,60 +440,40 @@ TEST_CASE("the options pages list the default and allowed values of every option
 
 TEST_CASE("documented defaults and limits of numeric options match the code", "[docs]") {
   for (const NumericOption& trial : NumericOptions()) {
-    for (const OptionRow& row : RowsOf(trial.option)) {
-      INFO(trial.option << " | " << row.default_value << " | " << row.values);
-      CHECK(trial.is_default(ParseAmount(row.default_value).value));
-      CheckLimits(ParseLimits(row.values), trial.use);
-    }
+    const OptionRow& row = RowOf(trial.option);
+    INFO(trial.option << " | " << row.default_value << " | " << row.values);
+    CHECK(trial.is_default(ParseAmount(row.default_value).value));
+    CheckLimits(ParseLimits(row.values), trial.use);
   }
 }
 
 TEST_CASE("documented defaults and limits of topic configs match the code", "[docs]") {
   Log log = NewLog();
-  std::vector<std::string> configs = {"configs", "partitions"};  // fields only
-  std::map<std::string, OptionRow> rows;
-  for (const OptionRow& row : Selection().at("TopicOptions")) rows[row.names.back()] = row;
+  const std::string& others = RowOf("TopicOptions::configs").description;
   for (const auto& [config, range] : internal::ConfigRanges()) {
-    configs.push_back(config);
-    const OptionRow& row = rows[config];
-    INFO(config << " | " << row.default_value << " | " << row.values);
+    INFO(config);
+    std::string standard;
+    if (const OptionRow* field = FieldOf(config)) {
+      standard = ConfigText(field->default_value);
+      if (const Limits limits = ParseLimits(field->values); limits.any) {
+        CheckLimits(limits, [&name = config](double amount) {
+          return UseConfig(name, ConfigNumber(amount));
+        });
+      }
+    } else {
+      const std::regex entry("<br>" + config + R"(: [^<]* Default ([-.\d]+)[^;]*; (\d+) to (\d+))");
+      std::smatch parts;
+      REQUIRE(std::regex_search(others, parts, entry));
+      standard = parts[1];
+      CHECK(range.substr(0, range.find(',')) == parts.str(2) + " to " + parts.str(3));
+      CHECK(UseConfig(config, parts.str(2)).ToString() == "OK");
+      CHECK(UseConfig(config, parts.str(3)).ToString() == "OK");
+      CHECK(IsInvalid(UseConfig(config, std::to_string(std::stoll(parts.str(2)) - 1))));
+      CHECK(IsInvalid(UseConfig(config, std::to_string(std::stoull(parts.str(3)) + 1))));
+    }
     // OpenTopic fails if the documented default differs from the existing topic's value.
-    const TopicOptions standard = {.configs = {{config, ConfigText(row.default_value)}}};
-    CHECK(log.OpenTopic("t", standard).status().ToString() == "OK");
-    if (row.values.starts_with('`')) {
-      for (const std::string& word : SplitWords(row.values)) CHECK(UseConfig(config, word).ok());
-      std::string words = range;
-      words.replace(words.find(" or "), 4, ", ");
-      CHECK(SplitWords(row.values) == SplitWords(words));
-    } else if (config != "retain.for.groups") {
-      CheckLimits(ParseLimits(row.values), [&name = config](double amount) {
-        return UseConfig(name, ConfigNumber(amount));
-      });
-    }
+    CHECK(log.OpenTopic("t", {.configs = {{config, standard}}}).status().ToString() == "OK");
   }
-  std::vector<std::string> found;
-  for (const auto& [config, row] : rows) {
-    found.push_back(config);
-    if (row.names.size() == 1) continue;
-    std::string name = row.names[0];  // "linger" is "linger.ms"
-    std::replace(name.begin(), name.end(), '_', '.');
-    CHECK((config == name || config == name + ".ms"));
-  }
-  CHECK(found == Sorted(configs));
-}
-
-TEST_CASE("both options pages agree on the numeric topic options", "[docs]") {
-  int numbers = 0;
-  for (const OptionRow& made : Reference().at("TopicOptions")) {
-    if (!ParseLimits(made.values).any) continue;
-    ++numbers;
-    for (const OptionRow& row : RowsOf("TopicOptions::" + made.names[0])) {
-      INFO(made.names[0]);
-      CHECK(row.default_value == made.default_value);
-      CHECK(row.values == made.values);
-    }
-  }
-  CHECK(numbers == 6);
 }
 
 TEST_CASE("documented limits that depend on another option are enforced", "[docs]") {
@@ -523,25 +500,27 @@ TEST_CASE("documented limits that depend on another option are enforced", "[docs
       {"journal_bytes",
        {"at least twice max_write_bytes", log(kMiB, 2 * kMiB), log(kMiB, 2 * kMiB - 1)}},
       {"batch_bytes", {"at most segment_bytes", batch(64 * kKiB), batch(64 * kKiB + 1)}},
-      {"max.compaction.lag.ms", {"at least the minimum", lag("5"), lag("4")}},
   };
   std::set<std::string> found;
-  for (const OptionsPage* page : {&Reference(), &Selection()}) {
-    for (const auto& [name, rows] : *page) {
-      for (const OptionRow& row : rows) {
-        const std::string text = ParseLimits(row.values).other;
-        if (text.empty()) continue;
-        INFO(name << "::" << row.names[0]);
-        REQUIRE(cases.contains(row.names[0]));
-        const Case& each = cases.at(row.names[0]);
-        CHECK(text == each.text);
-        CHECK(each.at_limit.ToString() == "OK");
-        CHECK(IsInvalid(each.beyond));
-        found.insert(row.names[0]);
-      }
+  for (const auto& [name, rows] : Reference()) {
+    for (const OptionRow& row : rows) {
+      const std::string text = ParseLimits(row.values).other;
+      if (text.empty()) continue;
+      INFO(name << "::" << row.name);
+      REQUIRE(cases.contains(row.name));
+      const Case& each = cases.at(row.name);
+      CHECK(text == each.text);
+      CHECK(each.at_limit.ToString() == "OK");
+      CHECK(IsInvalid(each.beyond));
+      found.insert(row.name);
     }
   }
   CHECK(found.size() == cases.size());
+
+  // A config without a field has no row.
+  CHECK(RowOf("TopicOptions::configs").description.contains("at least the minimum"));
+  CHECK(lag("5").ToString() == "OK");
+  CHECK(IsInvalid(lag("4")));
 }
 
 // Matches defaults that are quoted in prose, such as "`batch_bytes` (64 KiB)".
@@ -555,7 +534,7 @@ TEST_CASE("defaults quoted in other documentation pages are correct", "[docs]") 
       std::vector<std::string> defaults;
       for (const auto& [name, rows] : Reference()) {
         for (const OptionRow& row : rows) {
-          if (row.names[0] == (*at)[1]) defaults.push_back(row.default_value);
+          if (row.name == (*at)[1]) defaults.push_back(row.default_value);
         }
       }
       if (defaults.empty()) continue;  // not an option

@@ -56,8 +56,20 @@ def options() -> str:
     """A table for each struct of the public headers whose name ends in Options or Tuning."""
     page = """# Options
 
-This page lists every options struct, generated from the headers. [options.md](../options.md) covers the most common
-options and explains how to set them.
+This page lists every options struct, generated from the headers. Omitted fields keep their defaults, as in
+`Log::Open({.directory = "shop", .tuning = {.cache_bytes = 64 << 20}})`. A call validates all its options, and its error
+(`kInvalidOption`) lists every invalid one. `eventlog serve` has a flag for each field of `KafkaServerOptions`, and
+`eventlog mirror` for each field of `KafkaClientOptions`.
+
+A topic's settings, its configs, can be set in these ways:
+
+- As fields: `log.CreateTopic("orders", {.segment_bytes = 1 << 20})`. `AlterTopic` changes a topic; a change to `disk`
+  durability also makes the existing records durable.
+- As text: `SetConfig(&options, "segment.bytes", "1048576")`, or `configs` in C++ and Python.
+- With the CLI: `eventlog topic create shop orders --config segment.bytes=1048576`. Its `--help` lists all names.
+- With Kafka admin clients, such as `kafka-topics.sh` and `kafka-configs.sh`.
+
+In text, sizes are in bytes and durations in milliseconds, without a unit suffix. The value -1 means unlimited.
 """
     # Match a struct's comment, name and body, and a field's comment, type, name, initializer and trailing comment.
     struct = r"((?:^//.*\n)+)struct (\w+(?:Options|Tuning)) {\n((?:  .*\n)+)"

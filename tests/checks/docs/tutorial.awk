@@ -1,13 +1,14 @@
 # Converts the tutorial to a shell script: it writes the file blocks, runs the sh blocks in order,
-# and compares their output with the following text block. The first input, build.md, installs
-# eventlog from $EVENTLOG_BUILD, which is already built.
+# and compares their output with the following text block. The inputs before the tutorial install
+# eventlog from $EVENTLOG_BUILD, which is already built. The project uses that installation instead
+# of compiling the library again; tests/system/cmake_package tests add_subdirectory.
 BEGIN {
   print "set -eu"
   print "exec 3>&1"
   print "trap 'status=$?; [ $status = 0 ] || cat \"$HOME/output\" >&3; exit $status' EXIT"
   print "exec >\"$HOME/output\" 2>&1"
 }
-FILENAME ~ /build\.md$/ {
+FILENAME !~ /tutorial-cpp\.md$/ {
   if (sub(/^cmake --install build /, "cmake --install \"$EVENTLOG_BUILD\" ") || /^export /) {
     print
     ++installs
@@ -40,5 +41,6 @@ kind == "sh" {
   print
   ++commands
 }
+kind == "file" { sub(/^add_subdirectory\(third_party\/eventlog\)$/, "find_package(eventlog REQUIRED)") }
 kind == "text" || kind == "file" { print }
-END { if (installs < 2 || commands < 20) exit 1 }
+END { if (installs < 4 || commands < 14) exit 1 }

@@ -4,7 +4,7 @@
 # eventlog_host(<name> [<option>...]):
 #   SUBPROJECT       use FetchContent instead of the installation
 #   CONFIGURE_ONLY   build nothing
-#   PROGRAM <file>   the program, instead of the README's example
+#   PROGRAM <file>   the program, instead of examples/quickstart.cc
 #   FLAGS <flags>    CMAKE_CXX_FLAGS
 #   SET <x=y>...     CMake variables; for those that start with HOST_, see host/CMakeLists.txt
 #   FAILS <regex>    the error message

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # from_source.sh SOURCE: installs eventlog-db from a git URL or an sdist into a new virtual environment, and runs the
-# Python example of the README, first without the extras. It compiles the core library, which takes minutes.
+# example of the package's README, first without the extras. It compiles the core library, which takes minutes.
 set -euo pipefail
-readme=$(dirname "$(readlink -f "$0")")/../../../README.md
+readme=$(dirname "$(readlink -f "$0")")/../../../packages/python-library/README.md
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export PIP_DISABLE_PIP_VERSION_CHECK=1 CMAKE_BUILD_PARALLEL_LEVEL=${JOBS:-$(nproc)}

@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # wheels.sh WINE WHEELS PYTHON...: installs the wheel with each Python for Windows, which is a folder. Then runs the
-# README's example twice, and the self-test.
+# example of the package's README twice, and the self-test.
 set -euo pipefail
-wine=$1 wheels=$(realpath "$2") readme=$(dirname "$(readlink -f "$0")")/../../../../README.md
+wine=$1 wheels=$(realpath "$2")
+readme=$(dirname "$(readlink -f "$0")")/../../../../packages/python-library/README.md
+expected=$'ann two apples\ninviting ann@example.org'
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
@@ -15,6 +17,6 @@ for folder in "${@:3}"; do
     --platform win_amd64 --python-version "$version" --only-binary :all: --target packages eventlog-db
   awk '/^```$/ && found { exit } found; /^```python$/ { found = 1 }' "$readme" >example.py
   printed=$(python example.py && python example.py)
-  [ "$printed" = $'ann two apples\nann two apples' ] || { echo "the README's example printed: $printed" && exit 1; }
+  [ "$printed" = "$expected"$'\n'"$expected" ] || { echo "the README's example printed: $printed" && exit 1; }
   python -m eventlog.selftest
 done

@@ -1,14 +1,14 @@
-# Fails unless the first cpp block of README is PROGRAM, byte for byte.
-file(READ ${README} text)
+# Fails unless the first cpp block of PAGE is PROGRAM, byte for byte.
+file(READ ${PAGE} text)
 file(READ ${PROGRAM} program)
 string(FIND "${text}" "```cpp\n" begin)
 if(begin EQUAL -1)
-  message(FATAL_ERROR "${README} has no cpp block")
+  message(FATAL_ERROR "${PAGE} has no cpp block")
 endif()
 math(EXPR begin "${begin} + 7")
 string(SUBSTRING "${text}" ${begin} -1 text)
 string(FIND "${text}" "```" end)
 string(SUBSTRING "${text}" 0 ${end} text)
 if(NOT text STREQUAL program)
-  message(FATAL_ERROR "the first cpp block of ${README} differs from ${PROGRAM}:\n${text}")
+  message(FATAL_ERROR "the first cpp block of ${PAGE} differs from ${PROGRAM}:\n${text}")
 endif()
