@@ -7,6 +7,8 @@
 //   static constexpr int32_t kVersion = 2;        // default 1
 //   using Previous = DepositedV1;                 // an event with another kType or kVersion
 //   static Deposited Upcast(const DepositedV1&);  // required with Previous; may return a StatusOr
+//
+// After a rename, queries by type must list both the old and the new kType.
 #pragma once
 
 #include <cstddef>
@@ -30,7 +32,8 @@ namespace eventlog::inline v1 {
 
 // Encodes an event, or a std::variant of events, and decodes it as a check. If that fails, or the
 // result is unequal by operator==, or without that operator has lost a member, an append of the
-// event fails with InvalidArgument. Thread-safe. Does not block.
+// event fails with InvalidArgument. A lost member is detected only in a plain struct: an aggregate
+// of up to 20 members, without base classes or arrays. Thread-safe. Does not block.
 template <typename E>
 [[nodiscard]] NewEvent EncodeEvent(std::string_view stream, const E& event) {
   if constexpr (requires { std::variant_size<E>::value; }) {
@@ -99,6 +102,11 @@ struct CommandOptions {
 // ApplyEvent, and its default value is the state of an empty stream. Thread-safe. Copies share the
 // cache of states, so create one object and keep it. Methods fail and block like
 // EventStore::Execute, and also return the errors of DecodeEvent.
+//
+// A command changes a cached state in place, unless the state is trivially copyable, so the state
+// is loaded again if the command fails to commit. While commands conflict, a state that consists of
+// numbers, times, standard containers and plain structs is copied instead. An erasure empties the
+// cache.
 template <typename State>
 class Aggregates {
  public:

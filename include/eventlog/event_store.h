@@ -54,6 +54,17 @@ struct HiddenEvents {
 // A handle to an event store, which is one topic with one partition. Thread-safe and cheap to copy.
 // It may outlive its Log. In a shared log, every process can use all of its methods.
 //
+//     EVENTLOG_RETURN_IF_ERROR(store.Append(
+//         {{.stream = "order-1", .type = "Placed", .expected_version = eventlog::kNoStream}},
+//         {.conditions = {{.fail_if_events_match = {{.tags = {"cart:7"}}}}}}));
+//     eventlog::EventPage page;
+//     eventlog::EventRange range = {.limit = 100};
+//     do {
+//       EVENTLOG_RETURN_IF_ERROR(store.Read({{.stream = "order-1"}}, range, &page));
+//       for (const eventlog::EventView& event : page) std::cout << event.type() << '\n';
+//       range = page.next();
+//     } while (!page.caught_up());
+//
 // Every method may block on disk reads. Errors of every method, in addition to its own: those that
 // all methods of Topic have; InvalidArgument (kInvalidOption: the message names the argument and
 // its limit); DataLoss (kCorruptData); FailedPrecondition (kInCallback: called by a handler of
@@ -78,6 +89,9 @@ class EventStore {
   // Aborted (kConflict): ActualOffset is the stream's version, or the position that violates a
   // condition. OutOfRange (kBeyondHighWatermark): a condition's `after` is beyond the head.
   // FailedIndex counts the events, then the conditions, then the elements of `with`.
+  //
+  // A conflict is not retried. If a Read has decided what to append, pass a condition whose `after`
+  // is the checkpoint of the last page, and set its fail_if_erased. Execute does both.
   [[nodiscard]] absl::StatusOr<CommitResult> Append(const std::vector<NewEvent>& events,
                                                     const EventAppendOptions& options = {}) const;
   // Calls `handler`, which reads events and adds new ones, and appends those if nothing that it has
@@ -86,12 +100,19 @@ class EventStore {
   // `command_id` is as in EventAppendOptions. If it is known, the handler runs only so that its
   // events can be compared, and its error is ignored. Errors as Append; Aborted (kConflict) also
   // after retry_timeout. A conflict with the handler's own expected versions is not retried.
+  //
+  // A command that conflicts repeatedly reserves its queries, and writers whose events match them
+  // wait for it. Faster writers therefore cannot starve a slow handler, or one in a guest process.
+  // The first run reserves nothing, so retry_timeout must allow the handler to run at least twice.
   [[nodiscard]] absl::StatusOr<CommitResult> Execute(
       std::string_view command_id, absl::FunctionRef<absl::Status(Command&)> handler) const;
 
   // Refills `page` with the events in `range` that match `query`. It sees every commit that has
   // returned, except that a read-only log and a follower lag behind. A page may end inside a
   // commit. After an error the page is empty.
+  //
+  // Streams, tags and types are indexed. If a filter combines several of them, the read scans about
+  // as many events as the most selective one matches.
   [[nodiscard]] absl::Status Read(const EventQuery& query, EventRange range, EventPage* page) const;
   // Returns the stream's version, for `expected_version`. See kNoStream.
   [[nodiscard]] absl::StatusOr<int64_t> Version(std::string_view stream) const;
@@ -131,13 +152,22 @@ class EventStore {
   // contains them or a snapshot of them. The erased name and their command IDs remain. Blocks until
   // the segments that have the events are rewritten; other calls continue. After an error or a
   // crash, the next Erase or Open finishes the work. Unimplemented in a replicated log.
+  //
+  // Other events keep their positions, and the erased name can be used again. If a stream loses
+  // only some events, its state is computed from the others, and its version becomes the position
+  // of the notice. Commands and loads that are running when an erasure begins start over.
+  //
+  // Needs free space for one segment and its index. Waits up to 5 s for another running erasure,
+  // and then removes the events of both. Open leaves an erasure to a process that is still working
+  // on it.
   [[nodiscard]] absl::StatusOr<int64_t> Erase(const Erasure& erasure) const;
   // Like Erase for each, but rewrites each segment only once. Returns the position of the last
-  // notice, or kStartPosition if the list is empty.
+  // notice, or kStartPosition if the list is empty. The names must together fit in max_write_bytes.
   [[nodiscard]] absl::StatusOr<int64_t> EraseAll(const std::vector<Erasure>& erasures) const;
   // Like EraseAll, but returns once the events are invisible, and leaves them in the files. Call
   // FinishErasures within `remove_within`, which is finite and not negative. After that, Describe
-  // reports the erasures as overdue, and Open finishes them.
+  // reports the erasures as overdue, and Open finishes them. While an erasure is unfinished, loads
+  // of all aggregates ignore the snapshots that were saved before the last erasure.
   [[nodiscard]] absl::StatusOr<HiddenEvents> Hide(const std::vector<Erasure>& erasures,
                                                   absl::Duration remove_within) const;
   // Removes all hidden events from the files, whatever their deadline, as Erase does too. Errors

@@ -90,6 +90,10 @@ struct ProjectionDescription {
 // view.
 // - kDurableDataMissing: the database has lost the checkpoint.
 //
+// After an error it rolls back its transaction, reapplies and stores the commits that precede the
+// failed event, and retries the failed commit. Its name is also that of a consumer group, under
+// which the CLI and the metrics show its lag.
+//
 // Thread-safe; movable while no method runs. May outlive its Log. The destructor closes it; neither
 // the destructor nor a method other than Describe may be called from a handler.
 class Projection {

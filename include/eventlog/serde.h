@@ -20,13 +20,29 @@ namespace eventlog::inline v1 {
 //   static void Serialize(const T& value, std::string* out);  // appends to `out`
 //   static absl::StatusOr<T> Deserialize(std::string_view bytes);
 // It is defined for std::string, bool, int32_t, int64_t, float, double and protobuf messages.
+// A specialization overrides the default encoding of any type but the first six. Define it in the
+// header that declares T, so that every source file uses the same encoding.
 template <typename T>
 struct Serde;
 
 // The Serde that the library uses for T: Serde<T> if that is defined, and otherwise T::Serde or a
 // default. There are defaults for integers, enums, the times and durations of Abseil and
 // std::chrono, and for optionals, variants, pairs, tuples, arrays, sequences, sets and maps of
-// serializable types. docs/serialization.md specifies the encodings.
+// serializable types. The encodings are:
+// - std::string, and a sequence or set of char, uint8_t or std::byte: the bytes.
+// - Integers, enums, bool, float and double: big-endian, with the size of the type.
+// - Protobuf messages: the wire format.
+// - absl::Duration, and absl::Time since 1970: seconds as int64_t, then whole nanoseconds of the
+//   same sign as int32_t. The minimum and maximum of int64_t represent infinite values.
+// - std::chrono::duration and std::chrono::sys_time: the tick count.
+// - std::optional: the byte 0, or the byte 1 and the value.
+// - std::variant: the index as one byte, then the value. std::monostate is empty.
+// - MembersSerde, std::pair, std::tuple, std::array, other sequences and sets: each element,
+//   preceded by its size as int32_t.
+// - Maps: a sequence of pairs.
+//
+// The elements of an unordered container are sorted by their encodings, so equal containers have
+// equal bytes.
 template <typename T>
 using SerdeFor = serde_internal::Chosen<T>;
 

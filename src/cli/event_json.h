@@ -1,5 +1,4 @@
-// An entry of an event store as one line of JSON. docs/howto/event-store-operations.md lists the
-// members.
+// An entry of an event store as one line of JSON. docs/reference/event-rules.md lists the members.
 #pragma once
 
 #include <string>

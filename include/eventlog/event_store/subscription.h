@@ -33,6 +33,21 @@ struct SubscriptionOptions {
 // Returns the matching events in order, first the stored ones and then new ones. Not thread-safe,
 // except for Wakeup. It can be moved while no method runs, and may outlive its store and its Log.
 // The destructor closes it. Methods have the common errors of EventStore.
+//
+//     EVENTLOG_ASSIGN_OR_RETURN(auto subscription, store.Subscribe({.name = "sales"}));
+//     for (eventlog::EventPage page;;) {  // Wakeup or Log::Close ends the loop
+//       EVENTLOG_RETURN_IF_ERROR(subscription.Poll(absl::InfiniteDuration(), &page));
+//       for (const eventlog::EventView& event : page) {
+//         if (!event.erasure()) std::cout << event.type() << '\n';
+//       }
+//       EVENTLOG_RETURN_IF_ERROR(subscription.Commit());  // also after an empty page
+//     }
+//
+// After a crash, the events since the last Commit are delivered again. If you keep the checkpoint
+// in a database, pass it as `after`. Still call Commit, because EventStore::WaitFor sees only the
+// checkpoint in the log. In each transaction, check that the database still contains your previous
+// checkpoint, and roll back if it does not: another process can take over the subscription while
+// yours is suspended.
 class EventSubscription {
  public:
   EventSubscription();  // closed

@@ -22,6 +22,11 @@
 // never returned. If the topic's retention limits explain the deletion, the stale record is treated
 // as deleted too. Otherwise the search fails with kAmbiguousKey. The deletion of a misplaced record
 // leaves no trace, so the record before it then counts as the newest.
+//
+// If records were deleted from the home partition, one of them may have superseded a misplaced
+// record. That record is therefore used only if its timestamp is later than all timestamps in the
+// home partition's oldest remaining batch. Otherwise it counts as deleted if it is older than
+// retention.ms, and causes kAmbiguousKey if it is not.
 #pragma once
 
 #include <cstddef>

@@ -4,6 +4,12 @@
 // that it already has in a former one. A writer that has read the older record would then expect
 // the same version as one that has read the newest. Conditional appends avoid such an offset by
 // first filling it with a transaction marker, which readers skip.
+//
+// Each skipped offset costs one write, plus one fsync with `disk` durability. Offsets are skipped
+// even if the append fails with kAmbiguousKey, so that the append that corrects the key receives a
+// unique version. A key can still reach the same offset in two partitions through an append without
+// expected_version, through a call with an expected_offset, or in a replicated log, which skips no
+// offsets.
 #pragma once
 
 #include <cstdint>

@@ -9,6 +9,10 @@
 // Only space that is free for reuse is overwritten (R4, R18). Recovery and readers in other
 // processes therefore handle an erasure like normal reuse of that space.
 //
+// An erasure may need space for the checkpoint and one more journal file. A deletion skips it if an
+// earlier one has already overwritten all copies of the deleted records, so deleting many idle
+// topics in a row causes only one erasure.
+//
 // A restart resumes an unfinished erasure. Every checkpoint from the deletion to the end of step 3
 // has Checkpoint::needs_erasure. Recovery also sets it if it finds traces of a deleted topic.
 #pragma once

@@ -143,7 +143,13 @@ class Loaded:
 
 
 class Aggregates[S]:
-    """The aggregates of one category, from `EventStore.aggregates`. An `id` is a str, an int or a UUID."""
+    """The aggregates of one category, from `EventStore.aggregates`. An `id` is a str, an int or a UUID.
+
+    Reuse this object: it caches recent states, and returns deep copies. If JSON cannot restore a state exactly, its
+    snapshot is not saved and a warning is logged. To append without loading and checking the state, call
+    `store.append(event, stream=accounts.stream(id), tags=["category:account"])`. The function of a command is never
+    `async def`.
+    """
 
     def __init__(self, store: StoreState, category: str, definition: Definition, cached_states: int) -> None:
         if "-" in check_name(category, "category"):

@@ -73,6 +73,15 @@ def event(
 
     An append raises `ValueError` if the event would not be read as it was written. A read returns the stored values,
     even if the class's validators would now reject or change them.
+
+    Decoding uses a dataclass's annotations to restore nested dataclasses, lists, tuples, sets, dicts with `str` or
+    `int` keys, enums, `Decimal`, `UUID`, dates, times, `timedelta` and `bytes`. A union may combine native JSON types
+    (`int | str`), or `None` with one other supported type. A `datetime` keeps its UTC offset, but not its zone. C++
+    can read and write the same JSON with `JsonSerde`.
+
+    Adding a field with a constant default needs no new version. A read raises `ValueError` if the event lacks a field
+    whose default is random or comes from the clock. For such a field and for other changes, increase `version`. Each
+    older version needs an entry in `upcast`.
     """
     _check_upcast(check_number(version, "version", 1, 2**31 - 1), upcast or {})
 

@@ -74,7 +74,8 @@ class EventStore:
     """Events in one global order, with streams and tags. Returned by `Log.event_store`.
 
     Events are selected by `types`, `stream` and `tags`, as for a `Filter`. A `Filter` among the types adds its events.
-    A position that a restore has discarded raises `Error` ("LOG_TRUNCATED").
+    mypy and pyright infer the type of `data` from up to eight classes. A position that a restore has discarded raises
+    `Error` ("LOG_TRUNCATED"). Every process of a service can use the store, even after a fork or under gevent.
     """
 
     def __init__(self, state: StoreState) -> None:
@@ -238,6 +239,9 @@ class EventStore:
         take effect exactly once. The loop must not commit. standby: waits while another subscription has the name,
         instead of raising `Error` ("GROUP_ACTIVE"). on_erase: deletes what was derived from erased events; without it,
         an erasure raises `Error`. timeout: as for `Log.consumer`.
+
+        If `checkpoint` was stored for another store or query, the loop raises `Error` until you empty the view and
+        delete its row in `eventlog_checkpoints`.
         """
         check_choice(standby, "standby", True, False)
         if name is not None:

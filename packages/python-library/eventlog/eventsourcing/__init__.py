@@ -1,6 +1,13 @@
 """A persistence module for the `eventsourcing` package, versions 9.5 and 10.
 
 Set `PERSISTENCE_MODULE=eventlog.eventsourcing`, and `EVENTLOG_DIRECTORY` to the log's directory or to `:memory:`.
+With version 9.5, set `ORIGINATOR_ID_TYPE=text` if your aggregate IDs are not UUIDs. It implements the aggregate,
+application, tracking, process and Dynamic Consistency Boundary (DCB) recorders.
+
+An application's events are in the store `<application>.events`, with one stream per aggregate, and its snapshots in
+`<application>.snapshots`. Both names are in lower case. To erase an aggregate, erase it in both stores; a snapshot that
+outlives its events is never used, and is erased at the next load. A snapshot above 1 MiB is skipped with a warning. An
+event's notification ID is its position plus one, and the IDs may have gaps.
 """
 
 import re
