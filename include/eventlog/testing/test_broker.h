@@ -54,7 +54,7 @@ struct KafkaRequest {
   int32_t version = 0;         // of the API
   std::string client_id = {};  // as sent by the client
   // All fields as JSON without spaces, "acks":-1. Records have "key", "value" and "headers"; other
-  // bytes are in base64. Credentials are replaced by "[hidden]".
+  // bytes are in base64. SASL data, SCRAM passwords and secret config values read "[hidden]".
   std::string body = {};
 };
 

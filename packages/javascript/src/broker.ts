@@ -47,7 +47,7 @@ export interface AppendOptions {
   key?: Data;
   /** An object, a Map or [name, value] pairs. An array of values repeats the header. `undefined` is rejected. */
   headers?: Record<string, Data | Data[] | undefined> | Iterable<readonly [string | Uint8Array, Data]>;
-  /** Default: chosen by the key. */
+  /** Default: chosen by the key. A BigInt is also accepted at run time. */
   partition?: number;
   /** Default: the current time. */
   timestampMs?: number | bigint | Date;
@@ -62,6 +62,7 @@ const always = 2 ** 31 - 1;
 
 /**
  * A handle to a broker that `eventlog serve --memory` runs. If the broker rejects a call, its promise has the reason.
+ * If the broker's process dies, every call rejects with its error output, and its exit code or signal.
  */
 export class Broker {
   /** For `brokers` of a client: "127.0.0.1:43121". */
@@ -126,7 +127,12 @@ export class Broker {
     await this.#call('POST', '/topics', { name, partitions, configs: entries });
   }
 
-  /** Appends a record, as a producer would. Rejects numbers, objects and other input with no single encoding. */
+  /**
+   * Appends a record, as a producer would. The value, key and header values are strings, bytes (also as an array of
+   * bytes) or null, which differs from ''. Input that cannot be stored as given rejects with a TypeError that states
+   * the remedy: numbers, booleans, dates and other objects, typed arrays with wider elements, lone surrogates,
+   * `undefined` (except as the key), unknown options, and a partition or timestamp that is NaN or a fraction.
+   */
   async append(topic: string, value: Data, options: AppendOptions = {}): Promise<RecordMetadata> {
     const record = encodeRecord(topic, value, options);
     const response = await this.#send('POST', `/topics/${encodeURIComponent(topic)}`, record);
@@ -189,7 +195,11 @@ export class Broker {
     await this.#call('POST', '/coordinators', { key, broker });
   }
 
-  /** Restores the newest baseline, or else the initial state, except for the time. Rejects among concurrent tests. */
+  /**
+   * Restores the newest baseline, or else the initial state, except for the time. In Vitest and Jest, rejects while
+   * several tests are running, and the reset before a test is skipped if another test is running. Other runners do not
+   * detect concurrent tests.
+   */
   async reset(): Promise<void> {
     const running = countRunningTests(this.address);
     if (running > 1) {
@@ -201,7 +211,12 @@ export class Broker {
     await this.#call('POST', '/reset');
   }
 
-  /** Saves the current topics, records, committed offsets and schemas as the state that each later reset restores. */
+  /**
+   * Saves the current topics, records, committed offsets and schemas as the state that each later reset restores. Each
+   * test file starts with no baselines and no records, even with Vitest's `isolate: false`. To limit a baseline to one
+   * `describe` block, call `dropBaseline` in its `afterAll`, and start its `beforeAll` with `reset`, so that the
+   * baseline does not include the records of the previous test.
+   */
   async saveBaseline(): Promise<void> {
     await this.#call('POST', '/baselines');
   }

@@ -70,7 +70,10 @@ class Broker:
     """A handle to the broker that `eventlog serve --memory` runs at this address. Thread-safe.
 
     A call that the broker rejects raises ValueError with the reason. If the broker has exited, every call raises
-    ConnectionError with the reason.
+    ConnectionError with the exit code and the broker's error output.
+
+    pytest-socket, HTTPretty, Mocket, VCR.py and responses do not intercept these methods. They still intercept the
+    application's own Python sockets or HTTP requests, including those to the Schema Registry.
     """
 
     address: str  # for bootstrap.servers
@@ -141,8 +144,10 @@ class Broker:
     ) -> RecordMetadata:
         """Appends a record, as a producer would. By default the key selects the partition, and the time is now.
 
-        Text is stored as UTF-8. A value that is a dict, list, number or bool is stored as JSON. `headers` is a dict, or
-        a list of (name, value) in which names may repeat.
+        Text is stored as UTF-8, bytes-like objects unchanged, and None as null, which differs from an empty string. A
+        value that is a dict, list, tuple, number or bool is stored as compact JSON: 42 is the text 42. `headers` is a
+        dict, or a list of (name, value) in which names may repeat. Other types, NaN and lone surrogates raise
+        ValueError. The fields of a Record can be passed unchanged, including a header name that is not valid UTF-8.
         """
         record: dict[str, Any] = {
             "key": encode_data("the key", key),
@@ -163,7 +168,8 @@ class Broker:
     def wait_for(self, topic: str, count: int = 1, *, timeout: timedelta | float = 10) -> list[Record]:
         """Waits until the topic has at least `count` records, and returns them.
 
-        After the timeout, in seconds or as a timedelta, raises TimeoutError with the records that did arrive.
+        After the timeout, in seconds or as a timedelta, raises TimeoutError with the records that did arrive. The
+        timeout of every wait can be up to one hour.
         """
         self._wait("/wait", {"topic": topic, "count": count}, timeout)
         return self.records(topic)
@@ -273,7 +279,7 @@ def start_broker(
     num_partitions: int | None = None,
     auto_create_topics: bool = True,
 ) -> Iterator[Broker]:
-    """Runs a broker until the block ends or this process exits.
+    """Runs a broker until the block ends or this process exits. Also works without pytest; call reset() between tests.
 
     topics: names and partition counts, {"orders": 4}. These topics are recreated after each reset.
     brokers: the number of brokers that clients see, 1 to 100. They share the records.

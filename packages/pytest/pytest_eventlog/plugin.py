@@ -74,6 +74,9 @@ def kafka_session() -> Iterator[Broker]:
 
         with start_broker({"orders": 4}, brokers=3) as broker:
             yield broker
+
+    Under `eventlog serve --memory -- pytest`, this is the broker of that command. pytest-xdist workers have their own
+    brokers even then, so options such as --topic do not affect them.
     """
     if served := _served_address():
         yield Broker(served)
@@ -87,6 +90,12 @@ def kafka(kafka_session: Broker, monkeypatch: pytest.MonkeyPatch, request: pytes
     """A Kafka broker that is empty, or restored to its newest baseline.
 
     Its address is in KAFKA_BOOTSTRAP_SERVERS, too, and the URL of its registry in KAFKA_SCHEMA_REGISTRY_URL.
+    A preset KAFKA_BOOTSTRAP_SERVERS is overridden only during tests that use this fixture, so leave it set only if
+    other tests need that server. A preset KAFKA_SCHEMA_REGISTRY_URL is never overridden.
+
+    Raises RuntimeError if another test is using the broker; on Windows, only if that test is in the same process. Under
+    pytest-run-parallel, the test runs in one thread, unless it has a `parallel_threads` or `force_parallel_threads`
+    marker.
     """
     with use_exclusively(kafka_session.address, request.node.nodeid):
         kafka_session.reset()

@@ -4,6 +4,10 @@
 // The members have been removed from their groups and cannot fetch. A consumer rejoins from its
 // poll loop, after it has processed the records that poll has returned and discarded the others.
 // Its request to join is held until the reset is complete, so it does not have to rejoin twice.
+//
+// A drain first clears the injected faults. It ends when the members have asked to rejoin and the
+// producers have been idle for 100 ms. Drained consumers have already detected the reset, so the
+// next test need not wait for their next heartbeat.
 #pragma once
 
 #include <cstdint>

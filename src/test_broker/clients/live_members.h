@@ -4,6 +4,19 @@
 // Until it has rejoined, such a member is stale: its offsets refer to the deleted topics, so it may
 // neither fetch nor commit. Once it has rejoined, its group is resumed: the group starts at the
 // beginning of each partition in which it has not committed, whatever its auto.offset.reset.
+//
+// A Fetch request names neither a group nor a member. Until a member has rejoined and requested its
+// offsets, any fetch that could be a continuation of its reads from before the reset therefore
+// receives an empty response. A fetch counts as such if its client ID, host and topic match the
+// member's, and either it arrives on a connection that fetched the partition before the reset, or
+// all connections that did so have closed. A new consumer opens its own connection, so it normally
+// reads immediately, even if it has the member's client ID. For a member that does not rejoin, the
+// rule expires 5 s after its last heartbeat, or after about 15 s if it is still connected and has
+// not yet learned of the reset.
+//
+// A member that was rebalancing during the reset may rejoin with its old offsets. If it does not
+// request the group's committed offsets within a second, it is removed, so that it rejoins again.
+// If a stale member's auto-commit fails, Java clients log an error and continue.
 #pragma once
 
 #include <cstdint>

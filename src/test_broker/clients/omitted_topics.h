@@ -1,6 +1,10 @@
 // Finds the subscribed topics that a client omits from its JoinGroup request because they do not
 // exist. It first requests the metadata of its whole subscription, but on another connection, so
 // only the client identity and the remaining topics relate that request to a group member.
+//
+// A Metadata request counts only if it carries the member's client ID and names exactly the topics
+// that the member joined with, plus the missing topics. If another client happens to send such a
+// request, it is attributed to the member. In that case, give the other client its own client ID.
 #pragma once
 
 #include <cstdint>

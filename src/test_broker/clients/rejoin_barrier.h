@@ -1,6 +1,6 @@
 // Holds the JoinGroup requests of a classic group after a reset, until all its members rejoin.
 // Otherwise the first member would start alone, and the next one would interrupt it with a
-// rebalance, in which clients can process records twice.
+// rebalance, in which clients can process records twice. It waits for at most 4 s.
 #pragma once
 
 #include <cstdint>

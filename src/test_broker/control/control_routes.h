@@ -1,5 +1,5 @@
 // The test broker's control API, which tests in any language can call: JSON over HTTP, on the Kafka
-// port. docs/kafka.md lists the requests.
+// port. docs/reference/test-broker.md lists the requests.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,15 @@
 // The states of a group that a test can wait for.
+//
+// Both conditions check only the topics that these consumers read:
+// - A member, with its current subscription. With group.protocol=consumer, this includes new topics
+//   that match its regular expression.
+// - A member that has yet to rejoin after a reset.
+// - A member that has left, unsubscribed or crashed since the last reset. For the assignment, it
+//   counts only until the coordinator removes it.
+// - For the commits only, a consumer that assigns itself partitions. It counts from its first
+//   commit on, for each topic whose offsets it has requested.
+//
+// A subscribed topic that a client omits because it is missing counts too (omitted_topics.h).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,7 @@
 // Parses the Avro schemas that Java's Avro 1.12 accepts, including comments and forward references.
+//
+// Inside a namespace, a short name can also refer to an enclosing record that has no namespace.
+// Avro 1.12.1 rejects such a name.
 #pragma once
 
 #include <cstddef>

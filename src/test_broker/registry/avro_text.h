@@ -1,4 +1,13 @@
 // Converts between the text of an Avro schema and the form that the parser works with.
+//
+// Like Confluent's registry, the broker returns a schema in the form that Java's Avro writes,
+// except that attributes may stay in the order in which they were registered:
+// - {"type": "string"} becomes "string".
+// - "name": "shop.Order" becomes "name": "Order", "namespace": "shop".
+// - A definition, reference or alias omits a namespace that the enclosing type already has.
+// - A forward reference or a repeated definition becomes one definition, at the first use.
+// - Comments, "order": "ascending", "aliases": [] and "doc": null are omitted, as is a standard
+//   attribute that does not apply to the type, such as doc or size on an int.
 #pragma once
 
 #include <map>

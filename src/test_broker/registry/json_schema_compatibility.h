@@ -15,6 +15,7 @@ namespace eventlog::inline v1::kafka {
 //   nested "allOf", or keywords without their "type";
 // - properties that match several "patternProperties", or that need an unsupported pattern;
 // - a change of "multipleOf" that involves a fraction, and a widening between "const" and "enum";
+// - keywords with a value of the wrong type;
 // - schemas that exceed the limits on depth and work.
 // Changes to "format", "if", "contains", "propertyNames" and "unevaluated*" count as compatible.
 absl::Status CheckReads(const JsonSchema& reader, const JsonSchema& writer);

@@ -1,4 +1,8 @@
 // Checks whether one Protobuf schema is backward compatible with another.
+//
+// Changing the package is incompatible, as in Confluent's registry since 7.6.1. Changes to a oneof
+// follow its rules as of June 2026: moving a field out of a oneof is compatible; merging two
+// oneofs, or removing only some of the fields of one, is not.
 #pragma once
 
 #include "absl/status/status.h"
@@ -14,6 +18,7 @@ namespace eventlog::inline v1::kafka {
 //   message;
 // - a field that changes its type while it moves into or out of a oneof, which Confluent's versions
 //   classify differently;
+// - text that cannot be parsed, and groups;
 // - schemas that exceed the limit on work.
 // Changes to enums, options, services, extensions and reserved numbers count as compatible.
 absl::Status CheckReads(const ProtobufSchema& reader, const ProtobufSchema& writer);

@@ -1,4 +1,15 @@
 // An Avro, JSON or Protobuf schema in the Schema Registry.
+//
+// These differences do not make a new schema, with or without normalize=true:
+// - Avro: whitespace, comments, attribute order, how namespaces are written, where a named type is
+//   defined, {"type": "string"} for "string", and attributes that Avro ignores. Generated Java
+//   classes define types inline; such a schema matches a version that imports the same types
+//   through references.
+// - JSON Schema: whitespace and key order.
+// - Protobuf: whitespace and comments in .proto text.
+//
+// If several texts count as the same schema, a lookup by ID returns the text that was registered
+// first. An Avro schema is returned in the form that avro_text.h describes.
 #pragma once
 
 #include <cstddef>

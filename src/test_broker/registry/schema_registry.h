@@ -1,4 +1,7 @@
 // The test broker's schema store, which follows the rules of the Confluent Schema Registry.
+//
+// If a reset removes a version that another schema references, the reference points to the subject
+// __schema_id_<ID> instead, which holds the referenced schema and is not listed.
 #pragma once
 
 #include <cstdint>

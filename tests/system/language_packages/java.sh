@@ -23,6 +23,7 @@ done
 mkdir suite junit4 junit5
 cp "$source"/examples/clients/{pom.xml,*.java} "$source"/tests/system/language_packages/*.java suite
 cp "$source/examples/clients/Shop.java" junit4
+mv suite/Junit4Test.java junit4
 sed 's/org.junit.jupiter/junit/; s/junit-jupiter/junit/; s/6\.1\.3/4.13.2/' suite/pom.xml >junit4/pom.xml
 cp "$source"/examples/clients/{Shop,OrdersTest}.java junit5
 sed 's/6\.1\.3/5.14.5/' suite/pom.xml >junit5/pom.xml
@@ -35,7 +36,6 @@ awk '
     file = "suite/Page" ++count "Test.java"
     getline
     whole = /^import/
-    if (/org.junit.Assert/) file = "junit4/PlacingTest.java"
     if (!whole) {
       print "import static org.junit.jupiter.api.Assertions.*;" > file
       print "import eventlog.junit.*; import java.nio.file.*; import java.time.*; import java.util.*;" > file
@@ -45,9 +45,8 @@ awk '
       print "@ExtendWith(KafkaExtension.class) class Page" count "Test {" > file
     }
   }
-  /^```jsonl$/ { file = "suite/orders.jsonl"; whole = 1; next }
   /^```$/ && file { if (!whole) print "}" > file; file = "" }
-  file { print > file }' "$source/docs/howto/testing-java.md"
+  file { print > file }' "$source/docs/guides/java.md"
 # Configure an unreachable proxy for all hosts.
 mvn -B -f suite test "-DargLine=-Dhttp.proxyHost=127.0.0.1 -Dhttp.proxyPort=1 -Dhttp.nonProxyHosts=" \
   '-Dtest=*Test*,!RegistryTest,!RunningApplicationTest*'

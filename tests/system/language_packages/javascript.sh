@@ -11,17 +11,18 @@ npm publish --dry-run --offline ./*.tgz >published.txt 2>&1 && grep -q "public a
 mkdir suite page package hooks
 cp "$source/examples/clients/package.json" .
 cp "$source"/examples/clients/*.js suite
-cp "$source/examples/clients/orders.js" page
+cp "$source/examples/clients/orders.js" "$source"/tests/system/language_packages/{test_data.test,node_runner}.mjs page
 cp "$source"/tests/system/language_packages/*.test.cjs package
 cp "$source"/tests/system/language_packages/*vitest*.mjs hooks
 for folder in package hooks; do cp "$source/tests/system/language_packages/concurrent-tests.cjs" $folder; done
 cp hooks/baseline.vitest.mjs hooks/baseline-again.vitest.mjs
-# A documentation block starts with its file name, or else is appended to the tests. They load the first fixture.
+# A documentation block starts with its file name, or else is appended to the tests. test_data.test.mjs loads
+# the first fixture.
 awk '
   /^```js$/ { getline; file = "page/" ($1 == "//" ? $2 : "orders.test.js"); sub(/;$/, "", file) }
   /^```jsonl$/ && !fixtures++ { file = "page/orders.jsonl"; next }
   /^```$/ { file = "" }
-  file { print >file }' "$source/docs/howto/testing-javascript.md" "$source/docs/fixtures.md"
+  file { print >file }' "$source/docs/guides/javascript.md" "$source/docs/reference/test-broker.md"
 mv page/jest.config.js package/jest.config.cjs
 
 quietly=(--silent --no-audit --no-fund --ignore-scripts)
@@ -45,4 +46,4 @@ jest broker.test --globalSetup @eventlog/broker/global-setup --testNamePattern r
 (cd suite && offline vitest run --maxWorkers 2)
 # Configure an unreachable proxy.
 (cd page && offline env http_proxy=http://127.0.0.1:1 no_proxy= NO_PROXY= vitest run)
-(cd page && node --test orders.node.js)
+(cd page && node --test node_runner.mjs)

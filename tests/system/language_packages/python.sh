@@ -17,12 +17,11 @@ grep -q OpenSSL environment/lib/*/site-packages/pytest_eventlog-*/licenses/LICEN
 mkdir suite page
 cp "$source"/examples/clients/*.py suite
 cp "$source"/examples/clients/shop.py "$source"/tests/system/language_packages/*.py page
-# Each Python block and each JSON Lines block becomes a file.
+# Each Python block becomes a file.
 awk '
   /^```python$/ { file = "page/test_" ++count ".py"; next }
-  /^```jsonl$/ { file = "page/orders.jsonl"; next }
   /^```$/ { file = "" }
-  file { print > file }' "$source/docs/howto/testing-python.md"
+  file { print > file }' "$source/docs/guides/pytest.md"
 
 export PYTEST_ADDOPTS="-p no:cacheprovider -W error::EncodingWarning:pytest_eventlog" PYTHONWARNDEFAULTENCODING=1
 export XDG_CACHE_HOME=$work/caches

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# python_from_source.sh SOURCE: installs the pytest plugin as docs/howto/testing-python.md does, and
+# python_from_source.sh SOURCE: installs the pytest plugin as docs/guides/pytest.md does, and
 # runs a test with the `eventlog` on the PATH.
 set -euo pipefail
 work=$(mktemp -d)

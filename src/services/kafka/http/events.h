@@ -1,5 +1,5 @@
-// HTTP ingestion endpoints for the topics listed in the server's options. docs/kafka.md describes
-// the request parameters.
+// HTTP ingestion endpoints for the topics listed in the server's options. docs/guides/kafka.md
+// describes the request parameters.
 #pragma once
 
 #include <cstdint>

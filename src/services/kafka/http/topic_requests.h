@@ -1,5 +1,5 @@
 // Appends to and reads topics with JSON over HTTP. The caller is responsible for
-// authorization. All functions block. docs/fixtures.md lists the requests.
+// authorization. All functions block. docs/reference/test-broker.md lists the requests.
 #pragma once
 
 #include <cstddef>

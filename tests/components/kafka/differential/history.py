@@ -2,7 +2,7 @@
 
 A history runs once on each broker. It draws the same random numbers both times, and notes what clients can observe.
 The notes must be equal. They omit what either broker may choose freely, such as IDs and who leads a group,
-and the differences that docs/kafka.md lists. Comments that begin with "Listed" mark those.
+and the differences that docs/reference/compatibility.md lists. Comments that begin with "Listed" mark those.
 """
 
 import random

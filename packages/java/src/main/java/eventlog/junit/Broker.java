@@ -29,7 +29,17 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * }</pre>
  *
  * <p>Call {@link #reset} before each test. Thread-safe. A call that the broker rejects throws
- * IllegalArgumentException with the reason.
+ * IllegalArgumentException with the reason. The package sets no system properties, because a JVM
+ * can run several brokers.
+ *
+ * <p>On platforms without a native executable, the broker runs as WebAssembly in the JVM's heap.
+ * All brokers together may use half of the heap, and each at most 1.5 GB, but any broker may use a
+ * sixteenth of the heap. Beyond that limit, a producer receives PolicyViolationException, which
+ * with JUnit 5 and 6 fails the test even if the producer ignores it, and {@link #append} and {@link
+ * #load} throw IllegalStateException. In any other operation, the broker exits if its memory
+ * reaches three quarters of the heap, and later calls report the reason. A broker reuses its memory
+ * after a reset. If it belongs to a single test and has grown beyond a sixteenth of the heap, it
+ * stops after that test, so that the JVM can reclaim its memory.
  */
 public class Broker {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
@@ -121,7 +131,10 @@ public class Broker {
     post("/topics", Map.of("name", name, "partitions", partitions, "configs", configs));
   }
 
-  /** Appends a record with a string key and value, as a producer would. */
+  /**
+   * Appends a record with a string key and value, as a producer would. Rejects a string with an
+   * unpaired surrogate, which StringSerializer would replace with "?".
+   */
   public RecordMetadata append(ProducerRecord<String, String> record) {
     return append(record, new StringSerializer(), new StringSerializer());
   }

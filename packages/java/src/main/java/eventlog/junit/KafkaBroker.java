@@ -65,8 +65,14 @@ public final class KafkaBroker extends Broker
   }
 
   /**
-   * {@inheritDoc} The baseline is dropped when the running test class ends. Throws
-   * IllegalStateException if another class uses this broker concurrently.
+   * {@inheritDoc} The baseline is dropped when the running test class ends. A {@code @Nested} class
+   * starts from the baseline of its enclosing class, and can add its own.
+   *
+   * <p>The class must be the only running class that uses this broker, apart from its enclosing and
+   * nested classes. A class counts as running from its start to its end, even between test methods.
+   * Throws IllegalStateException if the class has already overlapped with another one. After a
+   * successful call, a class that starts concurrently fails instead. Either error names both
+   * classes.
    */
   @Override
   public synchronized void saveBaseline() {
