@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Draws the chart of docs/performance.md from `./dev bench --json FILE`: chart.py FILE > docs/performance.svg
+"""Draws a chart from `./dev bench --json FILE`: chart.py FILE > docs/reference/performance.svg
 
-Each bar shows how many times faster or slower eventlog is than another embedded store.
+Each bar shows how many times faster or slower eventlog is than another embedded store. The thin lines show the
+range of the repetitions.
 """
 
 import json

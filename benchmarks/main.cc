@@ -2,7 +2,7 @@
 //
 //   bench [--quick] [--oversubscribe] [--json FILE] [--compare FILE] [--directory DIR] [NAME…]
 //
-// Values have 100 bytes and keys 8 bytes, unless a benchmark states otherwise. docs/performance.md
+// Values have 100 bytes and keys 8 bytes, unless a benchmark states otherwise. benchmarks/README.md
 // describes the method.
 #include <algorithm>
 #include <atomic>

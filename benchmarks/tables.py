@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Puts the figures that `./dev bench --json FILE` wrote into docs/performance.md and README.md: tables.py FILE
+"""Puts the figures that `./dev bench --json FILE` wrote into the tables of PAGES: tables.py FILE
 
 The pages decide which benchmarks they show, and how they label the baseline. Benchmarks that FILE lacks are unchanged.
 A table row is `| name | figure | baseline |` or `| workload | figure | baseline | ratio | name |`. The second
@@ -13,7 +13,7 @@ import sys
 from typing import Any
 
 HERE = pathlib.Path(__file__).parent
-PAGES = (HERE.parent / "docs/performance.md", HERE / "README.md")
+PAGES = (HERE.parent / "docs/reference/performance.md", HERE / "README.md")
 
 Row = dict[str, Any]  # of the report
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares connectors with Kafka Connect and Debezium, and prints a table for docs/performance.md.
+"""Compares connectors with Kafka Connect and Debezium, and prints a table for docs/reference/performance.md.
 
     ./dev build && ./dev setup servers && benchmarks/connect/compare.py
 

@@ -1,4 +1,4 @@
-"""Prints the tables of docs/python/README.md. `./dev bench python` runs it.
+"""Prints the Python tables of docs/reference/performance.md. `./dev bench python` runs it.
 
 Each measurement runs in a new process, with an empty subdirectory of the working directory. The stores alternate, and
 the table shows the median of five rounds. In the rows of a guest, an idle process has opened the same store first.

@@ -1,4 +1,4 @@
-"""Prints the figures of docs/performance.md for continuous backups. `./dev bench backup` runs it.
+"""Prints the figures of docs/reference/performance.md for continuous backups. `./dev bench backup` runs it.
 
 The logs and stores are in a temporary subdirectory of the working directory.
 """

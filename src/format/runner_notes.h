@@ -27,7 +27,7 @@ inline constexpr std::string_view kLineageGroup = "__log";
 inline constexpr std::string_view kLineageNote = "__:lineage";
 inline constexpr std::string_view kAdoptNote = "__:adopt";
 inline constexpr std::string_view kHealthNote = "__:health";
-inline constexpr std::string_view kViewNote = "__:view:";  // see "Views" in docs/format.md
+inline constexpr std::string_view kViewNote = "__:view:";  // see event_store/view_releases.h
 
 struct HealthNote {
   HealthReport report;  // its name is not encoded, because it is the note's group

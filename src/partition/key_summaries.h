@@ -1,7 +1,13 @@
 // Manages the key summaries of one partition (format/key_summary_file.h): it tracks which segments
 // each summary covers, and decides when to merge them. With summaries, a key lookup reads at most
 // one page per summary instead of searching every segment. The number of summaries is logarithmic
-// in the number of segments.
+// in the number of segments: the indexes of every eight rolled segments are merged, and 1,250
+// segments need two summaries. The Bloom filters of about 45 million keys fit into memory
+// (key_index_cache.h). With more keys, a lookup reads a page of each summary whose filter does not.
+//
+// Only the process that writes the log's files builds summaries, in its background thread or in
+// Log::RunMaintenance. Read-only logs and guests use its files. If appends outpace indexing, the
+// next lookup builds the missing key indexes before it returns.
 //
 // Invariants:
 // - A summary is used for a segment only if it was built from that segment's current key index.

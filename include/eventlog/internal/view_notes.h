@@ -1,5 +1,5 @@
 // The notes of a view's group in the log, through which the processes that run the view agree on
-// its version. docs/format.md specifies them under "Views". Not part of the public API.
+// its version. The event store's view_releases.h specifies them. Not part of the public API.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,33 @@
-// How events are stored as records. docs/format.md specifies it under "Event stores". An event
-// always has a value, and the store's own records never have one.
+// How events are stored as records. docs/format.md lists their headers under "Event stores". An
+// event always has a value, and the store's own records never have one.
+//
+// These bookkeeping records have no key either, and are identified by their headers:
+//
+//   @command
+//       A command without events.
+//   @command, el.position
+//       A command whose last event, at that position, was erased. `el.subject`, if present, is the
+//       digest of that event's subject, or `none` for an imported command without events.
+//   @outdated, el.position
+//       While the event at the position `@outdated` is the last one of its stream, the stream's
+//       version is at least `el.position`: the notice of an erasure that removed other events of
+//       the stream.
+//   @erasure=started, and el.erased (a stream) or el.erased@tag
+//       The notice of an erasure. It hides the matching events that precede it. `el.deadline`, if
+//       present, is the time in milliseconds until which those events may stay in the files.
+//   @erasure=finished, el.position, el.tombstones
+//       The erasures whose notices are at or before that position are complete: no file contains
+//       their events. The tombstones of the erased snapshots are below the offset `el.tombstones`
+//       in the snapshot topic.
+//   @restored=gap, el.position
+//       A restore has skipped the offsets between that position and this record (R17). If
+//       `el.position` is absent, the position is -1.
+//   No headers
+//       A position that an import has left unused.
+//
+// An event's *subject* is `=` and its stream name or, without a stream, its sorted tags, each
+// preceded by its length and a colon. The digest is the low 16 bits of the subject's XXH3-64, as
+// four hexadecimal digits, with the XXH3-64 of the command ID as the seed.
 #pragma once
 
 #include <cstdint>

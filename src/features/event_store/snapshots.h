@@ -1,5 +1,17 @@
 // The newest snapshots of each stream, one for each of a few formats. They share a record, so that
 // one tombstone erases all of them. Losing one only costs time.
+//
+// The topic `<store>.snapshots` holds the snapshots of an event store, and has the config
+// `kafka.eventlog.cache=true`. Records with the key `reservation` are short-lived reservations
+// (reservations.h), which make other writers wait so that a command that keeps failing with write
+// conflicts can commit. The key of a snapshot is the XXH3-128 hash of the stream name, written in
+// hexadecimal. The seed of this hash is the XXH3-64 of the store's topic ID in text form. The value
+// of a snapshot is the aggregate's serialized state. The header `el.format` is the aggregate's
+// `snapshot_format`. `el.position` and `el.timestamp` (in milliseconds) identify the last event
+// that the state reflects. `el.erasure` is the position of the last erasure notice that the state
+// reflects, or -1. Each `el.other` header holds a snapshot of the same stream with a different
+// `snapshot_format`. Such a header contains that snapshot's format, position, timestamp, erasure
+// position and state, encoded by a MembersSerde.
 #pragma once
 
 #include <cstdint>

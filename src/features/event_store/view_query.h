@@ -1,4 +1,9 @@
 // The query of a view in a normal form, which can be stored as text and compared with another one.
+//
+// As text, the query is a sorted list of alternatives, separated by `|`. Each is a sorted list of
+// terms, separated by `&`: `=<stream>`, `@tag=<tag>` or `@type=<type>`. In names, `%`, `&`, `|`,
+// spaces and all bytes that are not printable ASCII are percent-encoded. The empty query matches
+// all events.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,15 @@
 // Interprets the notes of a view: the releases that have started it, the last claim, and a request
-// to rebuild it. docs/format.md specifies them under "Views".
+// to rebuild it.
+//
+// The view's group has these notes (format/offset_commit.h), whose topics begin with
+// `__:view:<store>:` and continue as follows. view_query.h specifies the text of a query.
+//
+//   release:<version> <query>  A process has started with this definition. `offset` is higher for
+//                              a later start, and `metadata` is "reset" if it has that handler
+//   rebuild                    A rebuild was requested. `offset` is the lowest version that may
+//                              carry it out, and `metadata` is empty
+//   built                      The last claim. `offset` is its version, and `metadata` is
+//                              "<owner> <detail>" (docs/format.md, "Views")
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,10 @@
-// The encoding of consecutive records for one topic in the staging topic. See docs/format.md.
+// The encoding of consecutive records for one topic in the staging topic.
+//
+// A *block* holds consecutive staged records that are destined for one topic. It contains the
+// topic's name and ID, and then for each record: the partition (int32; -1: any), the timestamp in
+// milliseconds (int64; -1: the time of publication), the key, the value, the number of headers
+// (int32), and the key and value of each header. Each string is preceded by its length (int32; -1:
+// null). Integers are big-endian.
 #pragma once
 
 #include <string>

@@ -1,4 +1,31 @@
 // Commits more records than fit in one log write, exactly once.
+//
+// The staging topic, `<application id>-__staging-changelog`, has one partition, is not compacted,
+// and is created on first use. If the staging topic's name would be invalid or reserved, the
+// application ID in it is rewritten. Each character that is invalid in a topic name becomes `_`,
+// and then a leading `__` becomes `-_`. The first 200 characters of the resulting ID are kept,
+// followed by `-` and the XXH3-64 hash of the original ID as 16 lowercase hexadecimal digits.
+//
+// The first character of each key is the format version. Integers are big-endian.
+//
+//   1f  a fragment of a block (staged_block.h) that continues in the next record
+//   1l  the last or only fragment of a block
+//   1p  progress: two int64 offsets, `next` and `end`. The blocks from `next` up to, but
+//       excluding, `end` are committed and not yet published
+//
+// Blocks are staged and published in four steps:
+//
+// 1. The task appends the blocks, in as many writes as necessary.
+// 2. One write commits the input offsets and appends the first progress record (key `1p`). This
+//    write is the commit point.
+// 3. Each further write publishes whole blocks to their topics, and appends a progress record. A
+//    block is skipped if its topic ID no longer exists.
+// 4. The application deletes all records of the staging topic.
+//
+// Before a streams application restores its state stores, it reads the last record of the staging
+// topic. If that record is a progress record, the application resumes at step 3. If it is a
+// fragment of a block, step 2 did not happen, so the application deletes the uncommitted blocks and
+// processes the input again.
 #pragma once
 
 #include <string>

@@ -14,7 +14,9 @@ constexpr std::size_t kSideAt = sizeof(int64_t);
 // The unmatched records with one key and timestamp share one entry, a list, as in Kafka Streams.
 // Each new record rewrites the list, so it grows only to this size, or to the size limit of a store
 // entry if that is lower. Every further record is stored in an overflow entry of its own. These are
-// numbered from 0 without gaps, and sort after the list.
+// numbered from 0 without gaps, and sort after the list. The value of an overflow entry is a list
+// with that one record. Its key is the timestamp, the side, the record key, and its number in 8
+// big-endian bytes. Kafka Streams cannot read these entries.
 constexpr std::size_t kMaxListBytes = std::size_t{64} * 1024;
 // The bytes that a list needs for each record apart from its value: the size and the side.
 constexpr std::size_t kListItemBytes = sizeof(int32_t) + 1;

@@ -1,10 +1,56 @@
-// The names and encodings of the objects in a store. docs/format.md specifies them.
+// The names and encodings of the objects in a store.
 //
 // A *point* is one restore point. It holds the changes since the previous point, and references a
 // *base*: a manifest that describes the whole log as of some earlier point, in terms of *chunks* of
 // segment bytes. A large point keeps most of its records in chunks too, which are its *parts*. The
 // points after a base's own are its *chain*. A *start point* has no changes, and fences the
 // previous writer of the store.
+//
+// Integers are little-endian. A *string* is a u32 length and its bytes. A *chunk reference* encodes
+// a chunk's name as four 8-byte fields: `after`, the high and the low half of the XXH3-128
+// checksum, and the size. A point begins with a header (format/preamble.h) of 216 bytes with the
+// magic `ELBP`, version 2 and seed 0. PointHeader explains its fields:
+//
+//     8  uuid   log_id
+//    24  i64    number, previous, start
+//    48  u64    writer
+//    56  i64    time_ms (Unix time), interval_ms, keep_ms (the retention period)
+//    80  i32    generation, leader_epoch
+//    88  u64    state_hash
+//    96  i64    checkpoint_point, base.point, base.first_point
+//   120  chunk  base.manifest, a chunk reference
+//   152  i64    restore_bytes: the number of bytes that a restore downloads
+//   160  i64    catalog_point: the last point that stored the catalog because it had changed, or
+//               because the point was the first of its writer or base
+//   168  i64    unchanged_until_ms
+//   176  i64    ordered_from: the first point since the wall clock was last set back
+//   184  i64    steady_ms, downtime_ms
+//   200  u64    the checksum of the body
+//
+// A point's *body* follows its header; a start point has no body. The body begins with two lists,
+// each with a u32 count. An entry of the first list is a topic ID (i32), a partition (i32) and an
+// end offset (i64). If the point contains a copy of the log's checkpoint file, this list has all
+// end offsets that are not 0. Otherwise it has the end offsets that have changed since the last
+// point with such a copy. The second list contains a chunk reference for each part that was
+// uploaded since the base. If a part belongs to point N, its reference has `after` = N - 1.
+//
+// A *changes* section follows the lists. It begins with two strings, the catalog and the
+// checkpoint, each of which may be empty if unchanged. For each changed partition, the section then
+// contains the topic ID (i32), the partition number (i32) and a string of batches. A part is
+// encoded as a changes section that contains only batches. The batches of a point's parts precede
+// the batches in the point itself.
+//
+// A point of version 1 lacks the two lists in the body, and the header fields at positions 160 to
+// 199. Such a point never builds on a base that an earlier writer uploaded.
+//
+// A manifest consists of a u16 version (1), a string that contains a changes section, and then a
+// list of segments. Each segment is described by the numbers in its path: topic ID (i32), partition
+// (i32), base offset (i64), end offset (i64) and pass (i32). A u32 count and that many consecutive
+// pieces follow. A *piece* is a byte range of the segment file. A piece is described by its size,
+// its end offset, the file position and checksum of the last batch header or segment header in it,
+// a reference to the chunk that stores the piece, and the piece's position in that chunk. Each
+// field except the chunk reference is 8 bytes long. In each partition, the batches in the
+// manifest's changes section continue where the segments end.
 #pragma once
 
 #include <compare>

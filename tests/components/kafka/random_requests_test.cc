@@ -1,4 +1,5 @@
 // Seeded random requests from several clients. Each must get exactly one well-formed response.
+// They also run while the disk fails and across resets, and must reveal nothing that an ACL denies.
 #include <chrono>
 #include <list>
 #include <string>

@@ -1,4 +1,10 @@
 // Identifies transactions, and the set of them that precede a point in a binlog.
+//
+// The source's position is a JSON object. Its member `state` has the transactions that the log
+// contains completely: `0-7-12,1-7-3` for MariaDB, and `gtids:<GTID set>` or `file:<server
+// UUID>:<file>:<offset>` for MySQL. `gtid` and `time` identify the next transaction, of which the
+// log has the first `changes` changes, or all if that member is absent. During a snapshot, `table`
+// and `key` name the last row, in hex, and `order` is a checksum of the key's definition.
 #pragma once
 
 #include <compare>

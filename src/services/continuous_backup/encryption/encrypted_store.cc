@@ -1,6 +1,13 @@
 // An object has a header with a random salt, and two parts that are encrypted separately: the first
 // kFirstPartBytes, and the rest. The header of a point can thus be read and authenticated alone.
-// docs/format.md has the layout.
+//
+// An encrypted object has a header of 64 bytes with the magic `ELEN`, version 1 and seed 0. The
+// header's fields are a random salt (32 bytes) and a key check (16 bytes). HKDF-SHA256 is applied
+// to the line of text in the `--key-file`, with that salt and the info string `eventlog backup 1`.
+// Its output is the object's AES-256-GCM key, followed by the key check. The plaintext is split
+// into two sections after its first 512 bytes. Each section is encrypted separately and followed by
+// its 16-byte tag. The first byte of the nonce is the section's number, 0 or 1, and the other 11
+// bytes are zero. The object's name is the associated data.
 #include <openssl/evp.h>
 #include <openssl/kdf.h>
 #include <openssl/rand.h>
