@@ -4,7 +4,7 @@
 //
 //   postgres_totals CONNECTION DIRECTORY    runs until stdin closes: "dbname=shop" /var/lib/shop
 //
-// docs/howto/postgres.md has the tables.
+// docs/reference/postgres.md has the tables.
 #include <iostream>
 #include <string>
 

@@ -4,7 +4,7 @@
 //   sensors BROKER DIRECTORY [CONNECTION]    runs until stdin closes:
 //   sensors mqtt://127.0.0.1:1883 /var/lib/plant dbname=plant
 //
-// docs/howto/mqtt.md has the table.
+// docs/reference/mqtt.md has the table.
 #include <iostream>
 #include <string>
 

@@ -133,6 +133,15 @@ class SourceTask : public ConnectorTask {
 };
 
 // Writes to another system, like Kafka Connect's SinkTask.
+//
+// The effect of a crash after Put depends on the target:
+// - If it has transactions, store `next` with the records, and return it from Open. A crash then
+//   has no effect.
+// - If it stores objects by ID, derive the ID from topic, partition and offset, and from the topic
+//   ID in `next` if several logs write to the target. Repeated records overwrite their copies.
+// - If it does neither, send an event ID as an idempotency key, by which the receiver deduplicates.
+// - If it buffers records, implement PreCommit and Flush. Records that it has not stored are read
+//   again.
 class SinkTask : public ConnectorTask {
  public:
   // Connects, and returns the offsets stored in the target, as they were passed to Put. The
@@ -249,7 +258,17 @@ struct ConnectorDescription {
 // resumes at the stored position, or stops with kGroupActive if another connector has the name.
 //
 // A log opened with OpenMode::kReadOnly supports sinks whose target stores the offsets. Such a sink
-// can run concurrently with the process that writes the log, or later.
+// can run concurrently with the process that writes the log, or later. It cannot commit offsets to
+// the log, so retention does not know its progress, and may delete records before it reads them.
+//
+// A standby takes over within 100 ms after the process of the active connector exits. The log emits
+// a kConnectorError event when a connector starts retrying, and for each warning. The connector's
+// group may list `eventlog.source` or `eventlog.sink` among its committed offsets. These entries
+// are not topics; they hold the state that the connector needs after a restart.
+//
+// Redriven dead letters reach a sink through the separate topic `TOPIC.eventlog-redrive`, so the
+// other consumers of the original topic see no duplicates. A source's value that was split across
+// several dead letters is not reassembled; you must do that yourself.
 class Connector {
  public:
   // Starts a connector, and returns without waiting for the external system. InvalidArgument

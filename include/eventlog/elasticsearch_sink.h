@@ -1,4 +1,5 @@
-// Writes records to Elasticsearch or OpenSearch. Link eventlog::http_sinks.
+// Writes records to Elasticsearch. OpenSearch has the same API, but is untested. Link
+// eventlog::http_sinks.
 #pragma once
 
 #include <memory>

@@ -61,6 +61,11 @@ struct KafkaMirrorDescription {
 //
 // A group of the log resumes in the cluster at exactly the next record, and keeps the metadata of
 // its offsets. The mirror updates the group's offsets as long as no other client does.
+// It recommits them daily, because Kafka expires the offsets of idle groups after a week.
+//
+// A timestamp of exactly 1970-01-01 is replaced by the time of the copy. When the mirror creates a
+// topic, it raises max.message.bytes to fit the largest record that a log can store (64 MiB),
+// unless the cluster's policy or ACLs prevent that.
 //
 // While the cluster is unavailable, records wait in the log, and the mirror holds them (see
 // Log::HoldRecords) unless the log is read-only. The mirror retries indefinitely,

@@ -56,6 +56,26 @@ struct MysqlSourceOptions {
 // deleted row. Headers: `op` (c, u, d, or r for a snapshot row), `gtid`, and `before`, the old row.
 // TRUNCATE and DROP TABLE give a record whose `op` is t, and whose key and value are "{}".
 //
+// For MySQL without GTIDs, `gtid` is the transaction's end in the binlog: "binlog.000002:1570". The
+// table `order items` maps to the topic `shop.order_20items`; ConnectorOptions::transform sees the
+// original name, and can choose another topic. A sink reads all tables with the pattern "shop.*".
+//
+// Columns are encoded in JSON as follows:
+// - Numeric types, YEAR, BIT: a number with full precision.
+// - Text types, ENUM, SET, UUID, INET4, INET6, TIME, JSON: a string, as the server prints it.
+// - DATE: "2026-12-21". DATETIME: "2026-12-21T09:30:00.5". TIMESTAMP: "2026-12-21T09:30:00Z" (UTC).
+// - Binary types, BLOB, GEOMETRY, VECTOR: a base64 string.
+//
+// MariaDB's binlog does not distinguish UUID, INET4 and INET6 columns from binary columns, so the
+// source queries the server for their types. If a table was created and then dropped or renamed
+// while the connector was stopped, that query finds nothing. Such columns are then base64-encoded
+// too, and the header `untyped` lists them.
+//
+// A new connector waits for each table that `tables` names without a `*`. A pattern may match no
+// table, because one may be created later. If a table's key is redefined while its snapshot is
+// interrupted, the source reads that table again, with a warning. Tables with transaction-precise
+// history (BIGINT GENERATED ALWAYS AS ROW START) are refused.
+//
 // If the server has purged binlogs that were not read yet, or was restored from a backup, the
 // connector reports an error and waits. A connector with a new name starts over.
 [[nodiscard]] std::unique_ptr<SourceTask> MysqlSource(MysqlSourceOptions options);

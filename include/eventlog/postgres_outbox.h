@@ -59,10 +59,11 @@ std::unique_ptr<SourceTask> PostgresOutbox(PostgresOutboxOptions options);
 
 // Returns the SQL that creates the table and its related objects, for a migration. It is
 // idempotent. A missing table without a schema is created in current_schema(). Adding events
-// requires only INSERT on the table.
+// requires only INSERT on the table. Applications in separate schemas have separate outboxes, and
+// need no privileges on `public`.
 std::string PostgresOutboxSchema(std::string_view table = "eventlog_outbox");
 
-// Returns the SQL that upgrades a table of the first schema (see docs/upgrading.md), after which
+// Returns the SQL that upgrades a table of the first schema (see CHANGELOG.md), after which
 // adding an event takes a third of the time. Run it as the table's owner, once the connector is
 // upgraded. Pending events are kept, and the connector continues. It waits for
 // transactions that have added events, and blocks new ones. As with any ALTER TABLE, PostgreSQL may
@@ -74,6 +75,9 @@ std::string PostgresOutboxUpgrade(std::string_view table = "eventlog_outbox");
 // example because of the topic name (kInvalidOption: `table` is invalid, or the record sets
 // partition, expected_version or expected_offset); Unavailable: the connection was lost; Internal:
 // any other PostgreSQL error.
+//
+// The commit wakes the relay with NOTIFY, at most 20 times per second in each process. To open your
+// own PGconn, also link the CMake target PostgreSQL::PostgreSQL.
 [[nodiscard]] absl::Status AppendToOutbox(pg_conn* connection, std::string_view topic,
                                           const ProducerRecord& record,
                                           std::string_view table = "eventlog_outbox");

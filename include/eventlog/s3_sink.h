@@ -59,6 +59,19 @@ struct S3SinkOptions {
 // object contains and writes the others to new objects. If the contents differ, as after a restore
 // of the log, it keeps both and sets ConnectorDescription::warning. Without permission to read the
 // object it may store records twice. A store that ignores `If-None-Match` must allow reading.
+//
+// If the existing object has other records or is corrupt, the new one is named "....2.json.gz",
+// "....3.json.gz" and so on. If it cannot be read, the new name ends in a hash of the contents,
+// with a warning. A conflict (409 or 412) is retried. If a store rejects `If-None-Match`, the sink
+// uploads without it. An upload that is repeated after a crash can store a record twice in three
+// more cases: compaction has removed the object's first record; a transform is not deterministic;
+// or the first record has a future timestamp, and the date has changed since the first upload.
+//
+// A connector whose names lack the topic ID needs a separate prefix for each log, and a new prefix
+// after a topic is recreated. AWS_ENDPOINT_URL also sets the endpoint of STS.
+//
+// An embedded value keeps its whitespace. To keep it on one line, the sink writes a line feed as
+// (tab, space), a carriage return as (tab, tab, space), and a tab as (tab, tab, tab).
 [[nodiscard]] std::unique_ptr<SinkTask> S3Sink(S3SinkOptions options);
 
 }  // namespace eventlog::inline v1

@@ -108,6 +108,20 @@ struct StreamsDescription {
 // be moved while no method runs. The destructor closes it. It may outlive its Log, and stops when
 // the log is closed. In a shared log, it restarts from its committed state if its process misses an
 // owner failover, or stops with kGroupActive if another instance has started.
+//
+// Processing a backlog gives the same results as processing the same records live in timestamp
+// order, with two exceptions: if a global table changes during processing, and if the topology
+// repartitions a stream and then joins its records with results derived from those same records.
+//
+// On a follower, the application keeps its stores up to date and serves queries.
+//
+// LogOptions::max_record_bytes limits each result and each store entry, not their total size.
+// Results that do not fit into one atomic write are held in memory, committed to a staging topic
+// (see docs/format.md) together with the input offset, and then published in several writes. After
+// a crash, the application finishes publishing before it continues. Consumers, and queries on a
+// follower, may see the first results before the last. Staged results for a deleted topic are
+// discarded. Until all are published, Describe reports a lag of at least 1 for every task, although
+// the lag of the consumer group can already be 0.
 class Streams {
  public:
   // Starts or resumes the application, and creates its internal topics. Blocks until the stores are

@@ -41,6 +41,24 @@ struct WebhookSinkOptions {
 // ConnectorOptions::dead_letter_topic). After 410 the sink sends nothing until it is restarted.
 // Everything else is retried, not before the response's Retry-After, up to an hour. Redirects are
 // not followed.
+//
+// The status line alone decides a delivery. At most 64 KiB of the body are read, for error
+// messages.
+//
+// A request has these headers. The record's other headers are not sent.
+// - `webhook-id`: an ID with a period, a space or a non-ASCII character is replaced by its hash.
+// - `webhook-timestamp`, `webhook-signature`: the time of the attempt, and one HMAC-SHA256
+//   signature for each line of `secret_file`.
+// - `Content-Type`: the record's header `content-type`, or `application/json`.
+// - `eventlog-topic`, `eventlog-key`: the record's topic and key, percent-encoded. The signature
+//   does not cover them. A key of more than 512 bytes is omitted.
+// - `traceparent`, `tracestate`: the record's headers with these names.
+// - The lines of `headers_file`. They replace the headers above, except those that begin with
+//   `webhook-`.
+//
+// After a timeout, the sink resends only that request's record. After a crash, it resends the
+// records of the last quarter second. If its process is suspended and a standby takes over, it may
+// still send one record when it resumes, even if the standby has already sent newer ones.
 [[nodiscard]] std::unique_ptr<SinkTask> WebhookSink(WebhookSinkOptions options);
 
 }  // namespace eventlog::inline v1

@@ -52,7 +52,8 @@ struct TimeWindows {
 // ends are inclusive. A window closes when a record arrives whose time is more than `grace` after
 // its end. The table keeps it for another twice `time_difference`, because new windows are derived
 // from old ones. Each record updates every window that contains it, so the work is quadratic in the
-// number of distinct timestamps that a key has within `time_difference`.
+// number of distinct timestamps that a key has within `time_difference`, as in Kafka Streams:
+// 10,000 cause 50 million updates. For such keys, use hopping windows or coarser timestamps.
 struct SlidingWindows {
   absl::Duration time_difference = {};                // 1 ms or more
   absl::Duration grace = {};                          // this and the rest are as in TimeWindows

@@ -1,4 +1,4 @@
-// Tests the disk buffer of docs/howto/kafka-buffer.md after an outage has filled its disk.
+// Tests the disk buffer of docs/guides/kafka-cluster.md after an outage has filled its disk.
 #include <string>
 
 #include "eventlog/eventlog.h"

@@ -132,9 +132,9 @@ TEST_CASE("an S3 URL in a pipeline file may include a folder", "[pipeline]") {
 
 TEST_CASE("the pipeline files in the documentation are valid", "[pipeline]") {
   int files = 0;
-  for (const std::string name :
-       {"pipeline", "http-to-elasticsearch", "mqtt", "mysql", "postgres", "s3"}) {
-    std::istringstream page(test::ReadFileText(test::SourcePath("docs/howto/" + name + ".md")));
+  for (const std::string name : {"guides/connectors", "reference/http", "reference/mqtt",
+                                 "reference/mysql", "reference/postgres", "reference/s3"}) {
+    std::istringstream page(test::ReadFileText(test::SourcePath("docs/" + name + ".md")));
     for (std::string line; std::getline(page, line);) {
       if (line != "```toml") continue;
       std::string text;
@@ -144,7 +144,7 @@ TEST_CASE("the pipeline files in the documentation are valid", "[pipeline]") {
       ++files;
     }
   }
-  CHECK(files == 6);
+  CHECK(files == 7);
 }
 
 class Database {

@@ -427,7 +427,7 @@ def test_a_table_in_public_continues_although_the_search_path_omits_it(postgres_
 
 def test_a_relay_names_the_privileges_that_it_lacks_after_an_upgrade(postgres_shop: Shop, cli: str) -> None:
     database, role = postgres_shop.database, f"relay_{urlsplit(postgres_shop.database.url).path[1:]}"
-    grants = (ROOT / "docs/howto/postgres.md").read_text().partition("```sql\nGRANT")[2].partition("```")[0]
+    grants = (ROOT / "docs/reference/postgres.md").read_text().partition("```sql\nGRANT")[2].partition("```")[0]
     *released, added = ("GRANT" + grants.replace("TO relay", f"TO {role}")).splitlines()
     create_released_table(database)
     run_script(database, f"CREATE ROLE {role} LOGIN;" + "".join(released))

@@ -156,7 +156,8 @@ def test_a_shared_console_resets_a_group(cli: str, processes: Processes, directo
 def test_the_documented_buffer_survives_an_outage_of_the_cluster(
     cli: str, processes: Processes, tmp_path: Path
 ) -> None:
-    page, remote, local = read("docs/howto/kafka-buffer.md"), free_port(), free_port()
+    page = read("docs/guides/kafka-cluster.md").partition("\n## Disk buffer")[2].partition("\n## ")[0]
+    remote, local = free_port(), free_port()
     page = page.replace("kafka.example:9092", f"127.0.0.1:{remote}").replace(":9092", f":{local}")
     [pipeline], [commands] = (re.findall(f"```{kind}\n(.*?)```", page, re.DOTALL) for kind in ("toml", "sh"))
     (tmp_path / "pipeline.toml").write_text(pipeline)

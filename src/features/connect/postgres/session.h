@@ -24,7 +24,9 @@ std::string_view ValidateConnection(const std::string& connection);
 
 // One thread at a time may call the methods, except for Wakeup. Errors are those of StatusOf.
 // Statements have no timeout, but if the server becomes unreachable, or is not executing the
-// statement, the call fails with Unavailable and the session ends.
+// statement, the call fails with Unavailable and the session ends. To detect that, a second
+// connection looks for the statement after every 5 seconds without a response. Three misses end the
+// session, as after a failover behind a proxy.
 class Session {
  public:
   Session() = default;  // not connected

@@ -403,7 +403,7 @@ TEST_CASE("the documented re-import keeps the records of a restored log after th
   for (const auto& [name, object] : archive.bucket.Copy()) lines += Unzip(object);
   WriteFileText(directory / "lines", lines);
   const std::string sort = "LC_ALL=C sort -t: -k5,5n -k4,4n";
-  REQUIRE_THAT(ReadFileText(SourcePath("docs/howto/s3.md")), Contains(sort + " |"));
+  REQUIRE_THAT(ReadFileText(SourcePath("docs/reference/s3.md")), Contains(sort + " |"));
   const std::string path = directory / "lines";
   REQUIRE(std::system((sort + " -o " + path + " " + path).c_str()) == 0);
   std::istringstream sorted(ReadFileText(path));
