@@ -10,6 +10,7 @@
 #include "eventlog/eventlog.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "support/catch.h"
+#include "support/polling.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -59,13 +60,11 @@ class Place {
 };
 
 inline Log OpenLog(LogOptions options) {
-  auto log = Log::Open(std::move(options));
-  INFO(log.status());
-  REQUIRE(log.ok());
-  return *std::move(log);
+  auto log = Must(Log::Open(std::move(options)));
+  return log;
 }
 
-// Turns a backup into a log in place, as docs/backup.md describes.
+// Turns a backup into a log in place, as docs/reference/restores.md describes.
 inline void TurnIntoLog(const std::string& backup, FileSystem* files = FileSystem::Posix()) {
   REQUIRE(files->Remove(backup + "/this-is-a-backup").ok());
 }
@@ -77,17 +76,8 @@ inline Log OpenBackupAsLog(LogOptions options) {
 
 // The values of all records, in order within a partition.
 inline std::vector<std::string> ReadTopic(Log* log, const std::string& topic) {
-  std::vector<std::string> values;
-  auto consumer = log->NewConsumer({.topics = {topic}});
-  REQUIRE(consumer.ok());
-  ConsumerRecords records;
-  do {
-    const absl::Status polled = consumer->Poll(absl::ZeroDuration(), &records);
-    INFO(polled);
-    REQUIRE(polled.ok());
-    for (const auto& record : records) values.emplace_back(record.value());
-  } while (!records.caught_up());
-  return values;
+  auto consumer = Must(log->NewConsumer({.topics = {topic}}));
+  return DrainValues(consumer);
 }
 
 }  // namespace eventlog::test

@@ -13,6 +13,7 @@
 #include "inspect/verifier.h"
 #include "segment/list_segments.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
@@ -135,11 +136,10 @@ TEST_CASE("verify finds no corruption while another process writes heavily", "[c
 
 // Reads a partition to its end and returns the number of batches.
 int64_t ReadThrough(const inspect::StoredLog& log, int32_t number) {
-  auto partition = log.OpenPartition(*log.FindTopic("t").value(), number);
-  REQUIRE(partition.ok());
+  auto partition = Must(log.OpenPartition(*log.FindTopic("t").value(), number));
   int64_t count = 0;
-  for (int64_t offset = partition->log_start_offset(); offset < partition->end_offset(); ++count) {
-    const auto read = partition->Read(offset);
+  for (int64_t offset = partition.log_start_offset(); offset < partition.end_offset(); ++count) {
+    const auto read = partition.Read(offset);
     if (ReasonOf(read.status()) == ErrorReason::kBelowLogStart) {
       REQUIRE(*ActualOffset(read.status()) > offset);
       offset = *ActualOffset(read.status());
@@ -156,12 +156,11 @@ int64_t ReadThrough(const inspect::StoredLog& log, int32_t number) {
 TEST_CASE("StoredPartition reads to the end while another process writes heavily", "[cli]") {
   const TempDir directory;
   Worker worker(directory / "log");
-  const auto log = inspect::StoredLog::Read(FileSystem::Posix(), directory / "log");
-  REQUIRE(log.ok());
+  const auto log = Must(inspect::StoredLog::Read(FileSystem::Posix(), directory / "log"));
   int64_t batches = 0;
   for (const absl::Time end = absl::Now() + absl::Seconds(3); absl::Now() < end;) {
-    for (const int32_t partition : {0, 1}) batches += ReadThrough(*log, partition);
-    REQUIRE(log->ReadGroups().ok());
+    for (const int32_t partition : {0, 1}) batches += ReadThrough(log, partition);
+    REQUIRE(log.ReadGroups().ok());
   }
   CHECK(batches > kKeptRecords);
   CHECK(worker.Kill() == -SIGKILL);
@@ -221,13 +220,11 @@ TEST_CASE("backups are consistent while another process writes heavily", "[cli][
 TEST_CASE("verify detects corruption while another process has the log open", "[cli]") {
   const TempDir directory;
   const std::string path = directory / "log";
-  auto log = Log::Open({.directory = path});
-  REQUIRE(log.ok());
-  const auto topic = log->OpenTopic(
-      "t", {.durability = Durability::kProcess, .segment_bytes = 64 << 10, .batch_bytes = 4096});
-  REQUIRE(topic.ok());
-  for (int i = 0; i < 300; ++i) REQUIRE(topic->Append({.value = std::string(1000, 'v')}).ok());
-  REQUIRE(topic->DeleteRecords(0, 1).ok());  // makes a checkpoint
+  auto log = Must(Log::Open({.directory = path}));
+  const auto topic = Must(log.OpenTopic(
+      "t", {.durability = Durability::kProcess, .segment_bytes = 64 << 10, .batch_bytes = 4096}));
+  for (int i = 0; i < 300; ++i) REQUIRE(topic.Append({.value = std::string(1000, 'v')}).ok());
+  REQUIRE(topic.DeleteRecords(0, 1).ok());  // makes a checkpoint
   const auto bases = internal::ListSegments(FileSystem::Posix(), path + "/segments/1-0");
   REQUIRE(bases->size() > 3);
   const std::string second = internal::SegmentPath(path + "/segments/1-0", (*bases)[1]);
@@ -249,8 +246,7 @@ TEST_CASE("verify detects corruption while another process has the log open", "[
 TEST_CASE("commands that modify a shared log join it as a guest", "[cli]") {
   const TempDir directory;
   const std::string path = directory / "log";
-  auto service = Log::Open({.directory = path, .shared = true});
-  REQUIRE(service.ok());
+  auto service = Must(Log::Open({.directory = path, .shared = true}));
   const auto run = [](const Arguments& arguments, std::string_view input = "") {
     const ToolResult result = RunTool(arguments, input);
     INFO(arguments[0] << ": " << result.err);
@@ -260,31 +256,30 @@ TEST_CASE("commands that modify a shared log join it as a guest", "[cli]") {
   run({"topic", "create", path, "t"});
   run({"produce", path, "t"}, "a\nb\n");
   CHECK(run({"consume", path, "t", "--group", "g"}) == "a\nb\n");
-  CHECK(service->CommittedOffsets("g")->at(0).offset == 2);
+  CHECK(service.CommittedOffsets("g")->at(0).offset == 2);
   run({"group", "reset", path, "g", "--topic", "t", "--to", "1"});
   CHECK(run({"consume", path, "t", "--group", "g"}) == "b\n");
   run({"group", "delete", path, "g"});
   {
-    auto worker = service->NewShareConsumer({.group = "w", .topics = {"t"}});
+    auto worker = service.NewShareConsumer({.group = "w", .topics = {"t"}});
     ConsumerRecords jobs;
     REQUIRE(worker->Poll(absl::ZeroDuration(), &jobs).ok());
     REQUIRE(worker->Reject(jobs[0], "no good").ok());
   }
   run({"queue", "redrive", path, "w"});
-  CHECK(service->OpenTopic("t")->GetWatermarks(0)->high_watermark == 3);
+  CHECK(service.OpenTopic("t")->GetWatermarks(0)->high_watermark == 3);
   run({"maintain", path, "--compact"});
   run({"topic", "delete", path, "t"});
-  CHECK(ReasonOf(service->DescribeTopic("t").status()) == ErrorReason::kUnknownTopic);
-  CHECK(service->is_owner());
+  CHECK(ReasonOf(service.DescribeTopic("t").status()) == ErrorReason::kUnknownTopic);
+  CHECK(service.is_owner());
   CHECK(RunTool({"recover", path, "--mode", "truncate"}).err.find("LOCKED: ") != std::string::npos);
 }
 
 TEST_CASE("commands that need the lock name its holder and suggest read-only commands", "[cli]") {
   const TempDir directory;
   const std::string path = directory / "log";
-  auto log = Log::Open({.directory = path});
-  REQUIRE(log.ok());
-  REQUIRE(log->OpenTopic("t").ok());
+  auto log = Must(Log::Open({.directory = path}));
+  REQUIRE(log.OpenTopic("t").ok());
   for (const Arguments& arguments :
        {Arguments{"produce", path, "t"}, Arguments{"consume", path, "t", "--group", "g"},
         Arguments{"topic", "delete", path, "t"}, Arguments{"group", "delete", path, "g"},

@@ -7,6 +7,7 @@
 #include "io/file_cache.h"
 #include "segment/key_index_builder.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
@@ -66,10 +67,9 @@ TEST_CASE("dump prints the entries of a key index", "[cli]") {
   const std::string segment = FirstSegment(log);
   const std::string index = segment.substr(0, segment.size() - 4) + ".keyindex";
   const std::string bytes = ReadFileText(segment);
-  const auto header = internal::DecodeSegmentHeader(bytes);
-  REQUIRE(header.ok());
+  const auto header = Must(internal::DecodeSegmentHeader(bytes));
   internal::FileCache files(FileSystem::Posix(), 10, 10);
-  REQUIRE(BuildKeyIndex(&files, {segment, index, header->identity.Seed(), 0,
+  REQUIRE(BuildKeyIndex(&files, {segment, index, header.identity.Seed(), 0,
                                  static_cast<int64_t>(bytes.size())})
               .ok());
   const ToolResult dumped = RunTool({"dump", index});
@@ -87,9 +87,8 @@ TEST_CASE("dump verifies a key summary and prints its size", "[cli]") {
   REQUIRE(RunTool({"produce", log, "t"}, "a\n").exit_code == 0);
   const std::string segment = FirstSegment(log);
   const std::string summary = segment.substr(0, segment.size() - 4) + ".keysummary";
-  const auto header = internal::DecodeSegmentHeader(ReadFileText(segment));
-  REQUIRE(header.ok());
-  internal::KeySummaryEncoder encoder({1, 2}, 3, header->identity.Seed());
+  const auto header = Must(internal::DecodeSegmentHeader(ReadFileText(segment)));
+  internal::KeySummaryEncoder encoder({1, 2}, 3, header.identity.Seed());
   for (const uint64_t hash : {1U, 2U, 3U}) encoder.Add(hash << 32);
   encoder.Finish();
   const auto file = *FileSystem::Posix()->OpenFile(summary, FileSystem::Open::kCreateNew);

@@ -63,17 +63,16 @@ TEST_CASE("an application joins a log that a running consume command opened firs
   RunningCommand consume({"consume", path, "t", "--group", "audit", "--follow"});
   REQUIRE(consume.ReadLine() == "before");
 
-  auto service = Log::Open({.directory = path, .shared = true});
-  REQUIRE(service.ok());
-  CHECK_FALSE(service->is_owner());
-  const Topic topic = *service->OpenTopic("t");
+  auto service = Must(Log::Open({.directory = path, .shared = true}));
+  CHECK_FALSE(service.is_owner());
+  const Topic topic = *service.OpenTopic("t");
   REQUIRE(topic.Append({.value = "during"}).ok());
   CHECK(consume.ReadLine() == "during");
 
   CHECK(consume.Stop(signal_number) == (signal_number == SIGTERM ? 0 : -SIGKILL));
   REQUIRE(topic.Append({.value = "after"}).ok());
-  CHECK(service->is_owner());
-  CHECK(ReadTopic(&*service, "t") == std::vector<std::string>{"before", "during", "after"});
+  CHECK(service.is_owner());
+  CHECK(ReadTopic(&service, "t") == std::vector<std::string>{"before", "during", "after"});
 }
 
 TEST_CASE("an application and other commands join a log that a running produce command created",
@@ -85,12 +84,11 @@ TEST_CASE("an application and other commands join a log that a running produce c
   REQUIRE(produce.ReadLine() == "0 0");
 
   CHECK(RunTool({"produce", path, "t"}, "b\n").exit_code == 0);
-  auto service = Log::Open({.directory = path, .shared = true});
-  REQUIRE(service.ok());
-  REQUIRE(service->OpenTopic("t")->Append({.value = "c"}).ok());
+  auto service = Must(Log::Open({.directory = path, .shared = true}));
+  REQUIRE(service.OpenTopic("t")->Append({.value = "c"}).ok());
   produce.Write("d\n");
   CHECK(produce.ReadLine() == "0 3");
-  CHECK(ReadTopic(&*service, "t") == std::vector<std::string>{"a", "b", "c", "d"});
+  CHECK(ReadTopic(&service, "t") == std::vector<std::string>{"a", "b", "c", "d"});
 }
 
 TEST_CASE("a command opens the log exclusively if it cannot share it", "[cli]") {

@@ -12,6 +12,7 @@
 #include "components/cli/tool.h"
 #include "eventlog/log.h"
 #include "support/catch.h"
+#include "support/polling.h"
 
 namespace eventlog::test {
 namespace {
@@ -82,27 +83,21 @@ std::string ProduceUntilKilled(const std::string& log, const std::string& printe
 
 // Opens and recovers the log, and reads all records from the given offsets on.
 Contents ReadFrom(const std::string& directory, const std::map<int32_t, int64_t>& offsets) {
-  auto log = Log::Open({.directory = directory});
-  REQUIRE(log.ok());
+  auto log = Must(Log::Open({.directory = directory}));
   ConsumerOptions options;
   for (int32_t partition = 0; partition < kPartitions; ++partition) {
     options.assignment.push_back({"t", partition});
   }
-  auto consumer = log->NewConsumer(options);
-  REQUIRE(consumer.ok());
+  auto consumer = Must(log.NewConsumer(options));
   for (const auto& [partition, offset] : offsets) {
-    REQUIRE(consumer->Seek({"t", partition}, OffsetSpec::At(offset)).ok());
+    REQUIRE(consumer.Seek({"t", partition}, OffsetSpec::At(offset)).ok());
   }
   Contents contents;
-  ConsumerRecords records;
-  do {
-    REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
-    for (const RecordView& record : records) {
-      contents[{record.partition(), record.offset()}] = {std::string(record.key()),
-                                                         std::string(record.value())};
-    }
-  } while (!records.caught_up());
-  REQUIRE(log->Close().ok());
+  Drain(consumer, [&](const RecordView& record) {
+    contents[{record.partition(), record.offset()}] = {std::string(record.key()),
+                                                       std::string(record.value())};
+  });
+  REQUIRE(log.Close().ok());
   return contents;
 }
 

@@ -5,26 +5,23 @@
 
 #include "eventlog/log.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::cli {
 namespace {
 
 // Appends the record to a memory log, reads it back, and formats it with `format`.
 std::string Printed(std::string_view format, const ProducerRecord& record) {
-  auto log = Log::Open({.memory = true});
-  REQUIRE(log.ok());
-  auto topic = log->OpenTopic("orders", {.partitions = 3});
-  REQUIRE(topic.ok());
-  REQUIRE(topic->Append(record).ok());
-  auto consumer = log->NewConsumer({.topics = {"orders"}});
-  REQUIRE(consumer.ok());
+  auto log = test::Must(Log::Open({.memory = true}));
+  auto topic = test::Must(log.OpenTopic("orders", {.partitions = 3}));
+  REQUIRE(topic.Append(record).ok());
+  auto consumer = test::Must(log.NewConsumer({.topics = {"orders"}}));
   ConsumerRecords records;
-  REQUIRE(consumer->Poll(absl::Seconds(1), &records).ok());
+  REQUIRE(consumer.Poll(absl::Seconds(1), &records).ok());
   REQUIRE(records.size() == 1);
-  const auto parsed = RecordFormat::Parse(format);
-  REQUIRE(parsed.ok());
+  const auto parsed = test::Must(RecordFormat::Parse(format));
   std::string text = "<";
-  parsed->Append(text::FieldsOf(records[0]), false, &text);
+  parsed.Append(text::FieldsOf(records[0]), false, &text);
   return text + ">";
 }
 

@@ -5,6 +5,7 @@
 #include "components/replication/machines.h"
 #include "eventlog/connector.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
@@ -12,19 +13,15 @@ namespace {
 using State = ConnectorDescription::State;
 
 Connector StartSink(Replica* replica, Target* target) {
-  auto sink = Connector::Start(replica->log(), std::make_unique<TargetTask>(target),
-                               {.name = "sink", .topics = {"numbers"}});
-  INFO(sink.status());
-  REQUIRE(sink.ok());
-  return *std::move(sink);
+  auto sink = Must(Connector::Start(replica->log(), std::make_unique<TargetTask>(target),
+                                    {.name = "sink", .topics = {"numbers"}}));
+  return sink;
 }
 
 Connector StartSource(Replica* replica, Origin* origin) {
-  auto source =
-      Connector::Start(replica->log(), std::make_unique<OriginTask>(origin), {.name = "source"});
-  INFO(source.status());
-  REQUIRE(source.ok());
-  return *std::move(source);
+  auto source = Must(
+      Connector::Start(replica->log(), std::make_unique<OriginTask>(origin), {.name = "source"}));
+  return source;
 }
 
 TEST_CASE("the connectors of a follower resume the work after it is promoted") {

@@ -9,6 +9,7 @@
 #include "eventlog/metrics.h"
 #include "eventlog/testing/manual_clock.h"
 #include "support/catch.h"
+#include "support/must.h"
 #include "support/prometheus.h"
 #include "support/temp_dir.h"
 
@@ -27,10 +28,8 @@ struct World {
   Connector Start(ConnectorOptions options = {}) {
     if (options.name.empty()) options.name = "sink";
     if (options.topics.empty()) options.topics = {"orders"};
-    auto connector = Connector::Start(log, std::make_unique<TargetTask>(&target), options);
-    INFO(connector.status());
-    REQUIRE(connector.ok());
-    return *std::move(connector);
+    auto connector = Must(Connector::Start(log, std::make_unique<TargetTask>(&target), options));
+    return connector;
   }
   // Returns the error that blocks the connector.
   std::string BlockingError(Connector* connector) const {

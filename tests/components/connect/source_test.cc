@@ -17,10 +17,8 @@ using Catch::Contains;
 struct World {
   Connector Start(ConnectorOptions options = {}) {
     if (options.name.empty()) options.name = "source";
-    auto connector = Connector::Start(log, std::make_unique<OriginTask>(&origin), options);
-    INFO(connector.status());
-    REQUIRE(connector.ok());
-    return *std::move(connector);
+    auto connector = Must(Connector::Start(log, std::make_unique<OriginTask>(&origin), options));
+    return connector;
   }
 
   ManualClock clock;

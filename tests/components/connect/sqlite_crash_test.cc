@@ -90,9 +90,8 @@ TEST_CASE("each committed SQLite outbox event reaches the log exactly once despi
     REQUIRE(ended == kDiedOfSignal);
   }
   Log log = *Log::Open({.directory = directory / "log"});
-  auto outbox = SqliteOutbox::Open(log, {.database = path});
-  REQUIRE(outbox.ok());
-  REQUIRE(outbox->connector().CatchUp(absl::Seconds(60)) == absl::OkStatus());
+  auto outbox = Must(SqliteOutbox::Open(log, {.database = path}));
+  REQUIRE(outbox.connector().CatchUp(absl::Seconds(60)) == absl::OkStatus());
   sqlite3* const database = OpenDatabase(path);
   const auto counted = Column(database, "SELECT n FROM counted ORDER BY n");
   sqlite3_close(database);
@@ -143,14 +142,13 @@ TEST_CASE("the log has no event of a SQLite transaction that is lost on power lo
   REQUIRE(Do(database, "PRAGMA journal_mode=WAL; PRAGMA synchronous=NORMAL"));
   REQUIRE(Do(database, "PRAGMA wal_autocheckpoint=0; CREATE TABLE counted(n INTEGER PRIMARY KEY)"));
   {
-    auto outbox = SqliteOutbox::Open(log, {.database = path});
-    REQUIRE(outbox.ok());
+    auto outbox = Must(SqliteOutbox::Open(log, {.database = path}));
     for (int i = 0; i < 300; ++i) {
       REQUIRE(Do(database, "BEGIN IMMEDIATE; INSERT INTO counted VALUES(NULL)"));
       const std::string value = std::to_string(sqlite3_last_insert_rowid(database));
-      REQUIRE(outbox->Append(database, "counted", {.value = value}).ok());
+      REQUIRE(outbox.Append(database, "counted", {.value = value}).ok());
       REQUIRE(Do(database, "COMMIT"));
-      if (i == 200) REQUIRE(outbox->connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
+      if (i == 200) REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
     }
   }
   std::filesystem::copy_file(path, after);
@@ -159,10 +157,8 @@ TEST_CASE("the log has no event of a SQLite transaction that is lost on power lo
   sqlite3_close(database);
 
   {
-    auto outbox = SqliteOutbox::Open(log, {.database = after});
-    INFO(outbox.status());
-    REQUIRE(outbox.ok());
-    REQUIRE(outbox->connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
+    auto outbox = Must(SqliteOutbox::Open(log, {.database = after}));
+    REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
     sqlite3* const left = OpenDatabase(after);
     const auto counted = Column(left, "SELECT n FROM counted ORDER BY n");
     sqlite3_close(left);

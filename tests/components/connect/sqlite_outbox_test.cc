@@ -68,10 +68,8 @@ class Host {
 
 struct World {
   SqliteOutbox Open() {
-    auto outbox = SqliteOutbox::Open(log, {.database = path});
-    INFO(outbox.status());
-    REQUIRE(outbox.ok());
-    return *std::move(outbox);
+    auto outbox = Must(SqliteOutbox::Open(log, {.database = path}));
+    return outbox;
   }
 
   TempDir directory;
@@ -113,8 +111,7 @@ TEST_CASE("the SQLite outbox preserves all fields of appended records and of SQL
   world.host.Do("INSERT INTO eventlog_outbox(topic, key) VALUES('t', 'k')");
   REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
   auto consumer = world.log.NewConsumer({.topics = {"t"}});
-  ConsumerRecords records;
-  REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+  const ConsumerRecords records = MustPoll(*consumer);
   REQUIRE(records.size() == 3);
   CHECK(records[0].key() == bytes);
   CHECK(records[0].is_tombstone());
@@ -183,9 +180,8 @@ TEST_CASE("new events are not lost after the SQLite database is restored from a 
   const bool adopts = GENERATE(true, false);
   REQUIRE((adopts ? AdoptTable(world.log, "sqlite-outbox") : world.log.DeleteGroup("sqlite-outbox"))
               .ok());
-  auto outbox = SqliteOutbox::Open(world.log, {.database = path});
-  REQUIRE(outbox.ok());
-  REQUIRE(outbox->connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
+  auto outbox = Must(SqliteOutbox::Open(world.log, {.database = path}));
+  REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
   CHECK(ReadTopic(&world.log, "t") ==
         (inserts ? Strings{"1", "2", "1", "3"} : Strings{"1", "2", "1"}));
 }
@@ -210,16 +206,15 @@ TEST_CASE("the SQLite outbox reads the new database when the file at its path is
   std::filesystem::create_symlink("1", current);
   const std::string path = current + "/app.db";
   Log log = *Log::Open({.memory = true});
-  auto outbox = SqliteOutbox::Open(log, {.database = path});
-  REQUIRE(outbox.ok());
+  auto outbox = Must(SqliteOutbox::Open(log, {.database = path}));
   const auto take = [&](const std::string& event) {
     Host(path).Do("INSERT INTO eventlog_outbox(topic, value) VALUES('t', '" + event + "')");
-    REQUIRE(outbox->connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
+    REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
   };
   // Switch the database while the log has no events yet.
   std::filesystem::remove(current);
   std::filesystem::create_symlink("2", current);
-  REQUIRE(outbox->connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
+  REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
   take("a");
   // Replace the database with a copy that is as new as the log.
   Host(path).Do("VACUUM INTO '" + directory / "copy.db" + "'");
@@ -232,9 +227,9 @@ TEST_CASE("the SQLite outbox reads the new database when the file at its path is
   std::filesystem::rename(directory / "empty.db", path);
   // SQLite would apply the old database's WAL, which exists if "b" was not checkpointed.
   for (const char* suffix : {"-shm", "-wal"}) std::filesystem::remove(path + suffix);
-  AwaitError(*outbox, "the table eventlog_outbox is missing");
+  AwaitError(outbox, "the table eventlog_outbox is missing");
   std::filesystem::remove(path);
-  AwaitError(*outbox, "cannot open the database");
+  AwaitError(outbox, "cannot open the database");
 }
 
 TEST_CASE("the SQLite outbox continues after a backup is copied over its database") {
@@ -307,8 +302,7 @@ TEST_CASE("text timestamps in older SQLite outbox tables are parsed") {
   SqliteOutbox outbox = world.Open();
   REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
   auto consumer = world.log.NewConsumer({.topics = {"t"}});
-  ConsumerRecords records;
-  REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+  const ConsumerRecords records = MustPoll(*consumer);
   REQUIRE(records.size() == 5);
   CHECK(records[0].timestamp() == absl::FromUnixMillis(1'797'933'600'000));
   CHECK(records[1].timestamp() == absl::FromUnixMillis(1'797'933'600'123));
@@ -323,16 +317,13 @@ TEST_CASE("text from a UTF-16 database is stored in the log as UTF-8") {
   const std::string path = directory / "app.db";
   const Host host(path, "PRAGMA encoding='UTF-16'");
   Log log = *Log::Open({.memory = true});
-  auto outbox = SqliteOutbox::Open(log, {.database = path});
-  INFO(outbox.status());
-  REQUIRE(outbox.ok());
+  auto outbox = Must(SqliteOutbox::Open(log, {.database = path}));
   host.Do(R"(INSERT INTO eventlog_outbox(topic, key, value, headers)
              VALUES('t', 'ä', 'paid €', '{"type":"ö"}'))");
   host.Do("INSERT INTO eventlog_outbox(topic, key, value) VALUES('t', x'00ff', 42)");
-  REQUIRE(outbox->connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
+  REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
   auto consumer = log.NewConsumer({.topics = {"t"}});
-  ConsumerRecords records;
-  REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+  const ConsumerRecords records = MustPoll(*consumer);
   REQUIRE(records.size() == 2);
   CHECK(records[0].key() == "ä");
   CHECK(records[0].value() == "paid €");
@@ -483,8 +474,7 @@ TEST_CASE("a standby SQLite outbox appends, deletes rows and takes over") {
   for (const std::string id : {"1", "2", "3", "4"}) {
     if (id == "4") active = SqliteOutbox();
     REQUIRE(standby.Append(world.host.get(), "t", {.value = id}).ok());
-    ConsumerRecords records;
-    REQUIRE(consumer.Poll(absl::Seconds(30), &records).ok());
+    const ConsumerRecords records = MustPoll(consumer, absl::Seconds(30));
     REQUIRE(records.size() == 1);
     CHECK(records[0].headers().Last("id") ==
           world.host.Get("SELECT id || '-' || lower(hex(token)) FROM eventlog_outbox"));

@@ -19,16 +19,10 @@
 #include "io/durable_file.h"
 #include "support/catch.h"
 #include "support/lab/simulated_disk.h"
+#include "support/must.h"
 #include "support/worlds.h"
 
 namespace eventlog::test {
-
-inline void Must(const absl::Status& status) { REQUIRE(status.ToString() == "OK"); }
-template <typename T>
-T Must(absl::StatusOr<T> result) {
-  Must(result.status());
-  return *std::move(result);
-}
 
 inline void CheckFails(const absl::Status& status, absl::StatusCode code, const std::string& text) {
   INFO(status);

@@ -12,6 +12,7 @@
 #include "support/catch.h"
 #include "support/certificates.h"
 #include "support/free_port.h"
+#include "support/must.h"
 #include "support/temp_dir.h"
 
 #ifdef __SANITIZE_THREAD__
@@ -32,22 +33,17 @@ absl::StatusOr<Coordinator::Entry> AwaitRead(Coordinator* coordinator) {
 }
 
 void CheckCompareAndSet(Coordinator* one, Coordinator* other) {
-  const auto nothing = AwaitRead(one);
-  INFO(nothing.status());
-  REQUIRE(nothing.ok());
-  CHECK(nothing->version == 0);
+  const auto nothing = Must(AwaitRead(one));
+  CHECK(nothing.version == 0);
   const std::string value("a\0b\xff", 4);
-  const auto first = one->CompareAndSet(0, value);
-  INFO(first.status());
-  REQUIRE(first.ok());
+  const auto first = Must(one->CompareAndSet(0, value));
   const auto stored = AwaitRead(other);
   CHECK(stored->value == value);
-  CHECK(stored->version == *first);
+  CHECK(stored->version == first);
   CHECK(absl::IsAborted(other->CompareAndSet(0, "too late").status()));
-  const auto second = other->CompareAndSet(*first, "second");
-  REQUIRE(second.ok());
-  CHECK(*second > *first);
-  CHECK(absl::IsAborted(one->CompareAndSet(*first, "too late").status()));
+  const auto second = Must(other->CompareAndSet(first, "second"));
+  CHECK(second > first);
+  CHECK(absl::IsAborted(one->CompareAndSet(first, "too late").status()));
   CHECK(one->Read()->value == "second");
 }
 

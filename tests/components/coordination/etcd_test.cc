@@ -12,15 +12,14 @@
 #include "eventlog/replica.h"
 #include "eventlog/testing/fault_network.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
 
 std::unique_ptr<Coordinator> Etcd(std::vector<std::string> urls) {
-  auto etcd = NewEtcdCoordinator({.endpoints = std::move(urls), .key = "k"});
-  INFO(etcd.status());
-  REQUIRE(etcd.ok());
-  return *std::move(etcd);
+  auto etcd = Must(NewEtcdCoordinator({.endpoints = std::move(urls), .key = "k"}));
+  return etcd;
 }
 
 bool Says(const absl::Status& status, const std::string& words) {
@@ -75,10 +74,9 @@ TEST_CASE("etcd's error message is reported by AwaitLeadership and to the observ
     const std::lock_guard lock(mutex);
     if (seen.kind == LogEvent::Kind::kReplicaError) event = seen.message;
   };
-  auto replica = Replica::Open({.memory = true, .observer = observer}, options);
-  REQUIRE(replica.ok());
+  auto replica = Must(Replica::Open({.memory = true, .observer = observer}, options));
   const absl::Status waited =
-      replica->AwaitLeadership(refusal.is_final ? absl::InfiniteDuration() : absl::Seconds(1));
+      replica.AwaitLeadership(refusal.is_final ? absl::InfiniteDuration() : absl::Seconds(1));
   INFO(waited);
   CHECK(Says(waited, refusal.words));
   CHECK((ReasonOf(waited) == ErrorReason::kTimedOut) != refusal.is_final);

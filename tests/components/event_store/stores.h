@@ -9,6 +9,7 @@
 #include "eventlog/aggregates.h"
 #include "eventlog/status_macros.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 
@@ -16,13 +17,6 @@ using Texts = std::vector<std::string>;
 
 inline const EventStoreOptions kSmallSegments = {
     .topic = {.segment_bytes = 64 << 10, .batch_bytes = 4 << 10}};
-
-inline void Must(const absl::Status& status) { REQUIRE(status == absl::OkStatus()); }
-template <typename T>
-T Must(absl::StatusOr<T> result) {
-  Must(result.status());
-  return *std::move(result);
-}
 
 // Returns the data of each event, and "-name" for each erasure notice.
 inline Texts DataOf(const EventPage& page) {

@@ -10,6 +10,7 @@
 #include "eventlog/testing/test_broker.h"
 #include "support/catch.h"
 #include "support/log_files.h"
+#include "support/polling.h"
 #include "support/socket.h"
 #include "support/temp_dir.h"
 
@@ -41,14 +42,10 @@ class EventServer {
     std::vector<std::string> texts;
     Consumer consumer =
         *log_.NewConsumer({.assignment = {{topic, 0}}, .until = OffsetSpec::Latest()});
-    ConsumerRecords records;
-    do {
-      REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
-      for (const RecordView& record : records) {
-        const std::string key = record.has_key() ? std::string(record.key()) + "=" : "";
-        texts.push_back(key + std::string(record.value()));
-      }
-    } while (!records.caught_up());
+    test::Drain(consumer, [&](const RecordView& record) {
+      const std::string key = record.has_key() ? std::string(record.key()) + "=" : "";
+      texts.push_back(key + std::string(record.value()));
+    });
     return texts;
   }
   Log& log() { return log_; }
@@ -95,8 +92,7 @@ TEST_CASE("the header parameter copies request headers into the record", "[kafka
   server.Post("clicks?header=X-GitHub-Event&header=X-Missing", "{}", 200,
               "x-github-event: push\r\nX-Other: 1\r\n");
   Consumer consumer = *server.log().NewConsumer({.assignment = {{"clicks", 0}}});
-  ConsumerRecords records;
-  REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
+  const ConsumerRecords records = test::MustPoll(consumer);
   REQUIRE(records.size() == 1);
   CHECK(records[0].headers().size() == 1);
   CHECK(records[0].headers().Last("X-GitHub-Event") == "push");

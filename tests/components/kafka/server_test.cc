@@ -24,6 +24,7 @@
 #include "support/child_report.h"
 #include "support/free_port.h"
 #include "support/no_threads.h"
+#include "support/polling.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::kafka {
@@ -49,8 +50,7 @@ TEST_CASE("Kafka clients and the application see each other's records", "[kafka]
   REQUIRE(topic.Append({.value = "c"}).ok());
   CHECK(ValuesOf(client.Call<FetchResponse>(FetchFrom("t", 0, 0), 11)) == "a b c ");
   Consumer consumer = *service.log.NewConsumer({.topics = {"t"}});
-  ConsumerRecords records;
-  REQUIRE(consumer.Poll(absl::Seconds(10), &records).ok());
+  const ConsumerRecords records = test::MustPoll(consumer, absl::Seconds(10));
   REQUIRE(records.size() >= 2);
   CHECK(records[1].value() == "b");
 }
@@ -345,8 +345,7 @@ TEST_CASE("Fetch returns a compressed batch exactly as it was produced", "[kafka
   Consumer consumer = *service.log.NewConsumer({.topics = {"t"}});
   std::string values;
   while (values.size() < 7) {
-    ConsumerRecords records;
-    REQUIRE(consumer.Poll(absl::Seconds(10), &records).ok());
+    const ConsumerRecords records = test::MustPoll(consumer, absl::Seconds(10));
     for (const RecordView& record : records) values += record.value();
   }
   CHECK(values == "firstab");
@@ -389,8 +388,7 @@ TEST_CASE("KIP-848 clients and in-process consumers rebalance within one group",
   const Topic topic = *service.log.CreateTopic("t", {.partitions = 4});
   Consumer consumer =
       *service.log.NewConsumer({.group = "g", .topics = {"t"}, .assignor = Assignor::kUniform});
-  ConsumerRecords records;
-  REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
+  ConsumerRecords records = test::MustPoll(consumer);
   CHECK(consumer.Assignment().size() == 4);
 
   Client client(service.server.address());
@@ -479,8 +477,7 @@ TEST_CASE("a work queue's name cannot be used as a consumer group", "[kafka]") {
   Service service;
   REQUIRE(service.log.CreateTopic("t")->Append({.value = "job"}).ok());
   ShareConsumer jobs = *service.log.NewShareConsumer({.group = "jobs", .topics = {"t"}});
-  ConsumerRecords job;
-  REQUIRE(jobs.Poll(absl::ZeroDuration(), &job).ok());
+  const ConsumerRecords job = test::MustPoll(jobs);
   REQUIRE(job.size() == 1);
   REQUIRE(jobs.Accept(job[0]).ok());
   jobs = ShareConsumer();

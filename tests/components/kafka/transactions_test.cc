@@ -23,6 +23,7 @@
 #include "support/eventually.h"
 #include "support/log_files.h"
 #include "support/paths.h"
+#include "support/polling.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::kafka {
@@ -31,11 +32,8 @@ namespace {
 std::string ReadBy(Log* log, IsolationLevel level) {
   Consumer consumer = *log->NewConsumer({.topics = {"t"}, .isolation_level = level});
   std::string values;
-  ConsumerRecords records;
-  do {
-    REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
-    for (const RecordView& record : records) values += std::string(record.value()) + " ";
-  } while (!records.caught_up());
+  test::Drain(consumer,
+              [&](const RecordView& record) { values += std::string(record.value()) + " "; });
   return values;
 }
 
@@ -83,8 +81,7 @@ TEST_CASE("read_committed consumers see the start of an open transaction as the 
                                         .isolation_level = IsolationLevel::kReadCommitted});
   CHECK(*consumer.Lag() == 1);
   CHECK(consumer.ListOffsets(OffsetSpec::Latest())->at(0).offset == 1);
-  ConsumerRecords records;
-  REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
+  const ConsumerRecords records = test::MustPoll(consumer);
   CHECK(records.size() == 1);
   CHECK(records.caught_up());
   CHECK(*consumer.Lag() == 0);

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <arpa/inet.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -18,6 +17,7 @@
 #include "absl/time/clock.h"
 #include "support/catch.h"
 #include "support/free_port.h"
+#include "support/server_process.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -125,16 +125,7 @@ class ApacheKafka {
     command.insert(command.begin(),
                    {EVENTLOG_JAVA, "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
                     "-Xverify:none", "-cp", EVENTLOG_APACHE_KAFKA "/libs/*"});
-    std::vector<char*> words;
-    for (std::string& word : command) words.push_back(word.data());
-    words.push_back(nullptr);
-    const pid_t process = fork();
-    REQUIRE(process >= 0);
-    if (process != 0) return process;
-    const int log = open((directory_ / "log").c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
-    if (dup2(log, 1) < 0 || dup2(log, 2) < 0 || chdir(directory_.path().c_str()) != 0) _exit(126);
-    execv(words[0], words.data());
-    _exit(127);
+    return StartServer(std::move(command), directory_.path());
   }
 
   const TempDir directory_;

@@ -16,6 +16,7 @@
 #include "support/catch.h"
 #include "support/environment.h"
 #include "support/paths.h"
+#include "support/polling.h"
 
 namespace eventlog::test {
 namespace {
@@ -60,13 +61,7 @@ std::vector<RemoteRecord> ReadRemote(const KafkaClientOptions& options, int32_t 
 
 std::vector<std::string> ReadLocal(Log& log, int32_t partition) {
   auto consumer = *log.NewConsumer({.assignment = {{"orders", partition}}});
-  std::vector<std::string> values;
-  ConsumerRecords records;
-  do {
-    REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
-    for (const RecordView& record : records) values.emplace_back(record.value());
-  } while (!records.caught_up());
-  return values;
+  return DrainValues(consumer);
 }
 
 // Checks that the cluster has each record once and in order, and that the group resumes at exactly
@@ -170,9 +165,8 @@ TEST_CASE("a record that is too large for the cluster blocks later records and i
   const KafkaMirror mirror = *KafkaMirror::Start(log, options);
   AwaitError(mirror, "rejected orders-0 offset 100");
   CHECK(ReadRemote(options.kafka, 0).size() == 100);
-  const auto obstacles = KafkaMirror::FindObstacles(log, options);
-  REQUIRE(obstacles.ok());
-  CHECK_THAT(obstacles->back(), Catch::Contains("orders-0 offset 100 has about 3093 bytes"));
+  const auto obstacles = Must(KafkaMirror::FindObstacles(log, options));
+  CHECK_THAT(obstacles.back(), Catch::Contains("orders-0 offset 100 has about 3093 bytes"));
 }
 
 TEST_CASE("a topic that the mirror creates accepts the largest record of the log") {

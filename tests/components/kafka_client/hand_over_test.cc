@@ -7,6 +7,7 @@
 #include "eventlog/kafka_server.h"
 #include "kafka_client/client.h"
 #include "support/catch.h"
+#include "support/polling.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -56,13 +57,12 @@ TEST_CASE("after a hand-over the log is read-only and its groups resume in the c
   REQUIRE(shop.HandOver() == absl::OkStatus());
   CHECK(shop.Reopen() == ErrorReason::kReadOnly);
   auto billing = *shop.cluster.NewConsumer({.group = "billing", .topics = {"orders"}});
-  ConsumerRecords records;
-  REQUIRE(billing.Poll(absl::ZeroDuration(), &records).ok());
+  const ConsumerRecords records = MustPoll(billing);
   REQUIRE(records.size() == 3);
   CHECK(records[0].value() == "7");
-  const auto reader = Log::Open({.directory = shop.directory, .open_mode = OpenMode::kReadOnly});
-  REQUIRE(reader.ok());
-  CHECK(reader->DescribeTopic("orders")->partitions[0].watermarks.high_watermark == 10);
+  const auto reader =
+      Must(Log::Open({.directory = shop.directory, .open_mode = OpenMode::kReadOnly}));
+  CHECK(reader.DescribeTopic("orders")->partitions[0].watermarks.high_watermark == 10);
   CHECK(shop.HandOver() == absl::OkStatus());  // a repeated hand-over succeeds
   CHECK(absl::IsFailedPrecondition(KafkaMirror::CancelHandOver(shop.directory)));
   CHECK(shop.Reopen() == ErrorReason::kReadOnly);
@@ -105,8 +105,7 @@ TEST_CASE("a hand-over strands no jobs") {
     Log log = shop.Open();
     ShareConsumer worker =
         *log.NewShareConsumer({.group = "mailer", .topics = {"mails"}, .max_poll_records = 1});
-    ConsumerRecords jobs;
-    REQUIRE(worker.Poll(absl::ZeroDuration(), &jobs).ok());
+    const ConsumerRecords jobs = MustPoll(worker);
     REQUIRE(jobs.size() == 1);
     REQUIRE((succeeds ? worker.Accept(jobs[0]) : worker.Reject(jobs[0], "bounced")).ok());
   };

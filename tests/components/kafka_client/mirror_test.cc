@@ -15,6 +15,7 @@
 #include "eventlog/testing/test_broker.h"
 #include "kafka_client/client.h"
 #include "support/catch.h"
+#include "support/polling.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -57,22 +58,17 @@ std::vector<std::string> Records(Log& log, const std::string& topic) {
   auto consumer =
       *log.NewConsumer({.topics = {topic}, .isolation_level = IsolationLevel::kReadCommitted});
   std::vector<std::string> texts;
-  ConsumerRecords records;
-  do {
-    REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
-    for (const RecordView& record : records) {
-      std::string text =
-          std::to_string(record.partition()) + " " +
-          std::to_string(absl::ToUnixMillis(record.timestamp())) + " " +
-          (record.has_key() ? "\"" + std::string(record.key()) + "\"" : "null") + " " +
-          (record.is_tombstone() ? "null" : "\"" + std::string(record.value()) + "\"");
-      for (const Header& header : record.headers()) {
-        text += " " + std::string(header.key) + "=" +
-                (header.value.is_null() ? "null" : "\"" + std::string(header.value.view()) + "\"");
-      }
-      texts.push_back(std::move(text));
+  Drain(consumer, [&](const RecordView& record) {
+    std::string text = std::to_string(record.partition()) + " " +
+                       std::to_string(absl::ToUnixMillis(record.timestamp())) + " " +
+                       (record.has_key() ? "\"" + std::string(record.key()) + "\"" : "null") + " " +
+                       (record.is_tombstone() ? "null" : "\"" + std::string(record.value()) + "\"");
+    for (const Header& header : record.headers()) {
+      text += " " + std::string(header.key) + "=" +
+              (header.value.is_null() ? "null" : "\"" + std::string(header.value.view()) + "\"");
     }
-  } while (!records.caught_up());
+    texts.push_back(std::move(text));
+  });
   std::stable_sort(texts.begin(), texts.end(),
                    [](const auto& a, const auto& b) { return std::stoi(a) < std::stoi(b); });
   return texts;
@@ -81,8 +77,7 @@ std::vector<std::string> Records(Log& log, const std::string& topic) {
 // Returns the value of the next record that the group would read.
 std::string NextOf(Log& log, const std::string& group) {
   auto consumer = *log.NewConsumer({.group = group, .topics = {"orders"}, .max_poll_records = 1});
-  ConsumerRecords records;
-  REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
+  const ConsumerRecords records = MustPoll(consumer);
   return records.empty() ? "none" : std::string(records[0].value());
 }
 

@@ -68,11 +68,10 @@ MqttSourceOptions Options(const std::string& server = "mqtt://127.0.0.1:1") {
 std::string SourceError(const std::string& words, bool hangs_up = false) {
   const FakeServer fake(words, hangs_up);
   Log log = OpenLog({.memory = true});
-  auto source = Connector::Start(log, MqttSource(Options(fake.server())),
-                                 {.name = "a", .retry_backoff = absl::Minutes(1)});
-  REQUIRE(source.ok());
+  auto source = Must(Connector::Start(log, MqttSource(Options(fake.server())),
+                                      {.name = "a", .retry_backoff = absl::Minutes(1)}));
   ConnectorDescription now;
-  for (int i = 0; i < 1'000 && (now = source->Describe()).error.ok(); ++i) {
+  for (int i = 0; i < 1'000 && (now = source.Describe()).error.ok(); ++i) {
     absl::SleepFor(absl::Milliseconds(10));
   }
   REQUIRE(now.state == ConnectorDescription::State::kRetrying);
@@ -104,23 +103,21 @@ TEST_CASE("the MQTT source warns if the broker limits the session expiry") {
   const FakeServer fake(std::string("\x20\x0e\0\0\x0b\x1f\0\1x\x11\0\0\x0e\x10\x7f\1", 16),
                         /*hangs_up=*/true);
   Log log = OpenLog({.memory = true});
-  auto source = Connector::Start(log, MqttSource(Options(fake.server())), {.name = "a"});
-  REQUIRE(source.ok());
-  for (int i = 0; i < 1'000 && source->Describe().warning.empty(); ++i) {
+  auto source = Must(Connector::Start(log, MqttSource(Options(fake.server())), {.name = "a"}));
+  for (int i = 0; i < 1'000 && source.Describe().warning.empty(); ++i) {
     absl::SleepFor(absl::Milliseconds(10));
   }
   CHECK(
-      source->Describe().warning ==
+      source.Describe().warning ==
       "the broker discards the session of client a and its messages after 1h without a connection");
 }
 
 TEST_CASE("the MQTT source can be closed while it waits for an unresponsive server") {
   const FakeServer fake("");
   Log log = OpenLog({.memory = true});
-  auto source = Connector::Start(log, MqttSource(Options(fake.server())), {.name = "a"});
-  REQUIRE(source.ok());
+  auto source = Must(Connector::Start(log, MqttSource(Options(fake.server())), {.name = "a"}));
   absl::SleepFor(absl::Milliseconds(50));
-  CHECK(source->Close().ok());
+  CHECK(source.Close().ok());
 }
 
 std::string Refused(MqttSourceOptions options) {

@@ -31,11 +31,10 @@ MqttSourceOptions Options(const Mosquitto& broker) {
 }
 
 Connector Start(Log& log, MqttSourceOptions options) {
-  auto started = Connector::Start(log, MqttSource(std::move(options)),
-                                  {.name = "sensors", .retry_backoff = absl::Milliseconds(50)});
-  INFO(started.status());
-  REQUIRE(started.ok());
-  return *std::move(started);
+  auto started =
+      Must(Connector::Start(log, MqttSource(std::move(options)),
+                            {.name = "sensors", .retry_backoff = absl::Milliseconds(50)}));
+  return started;
 }
 
 void CatchUp(Connector& connector) {
@@ -86,8 +85,7 @@ TEST_CASE("a record carries the topic, payload and flags of its MQTT message") {
   CatchUp(source);
 
   auto consumer = log.NewConsumer({.topics = {"readings"}});
-  ConsumerRecords records;
-  REQUIRE(consumer->Poll(kTimeout, &records).ok());
+  ConsumerRecords records = MustPoll(*consumer, kTimeout);
   REQUIRE(records.size() == 4);
   CHECK(records[0].key() == "sensors/old");
   CHECK(records[0].value() == "1");

@@ -8,16 +8,15 @@
 #include "eventlog/eventlog.h"
 #include "eventlog/mysql_source.h"
 #include "support/catch.h"
+#include "support/polling.h"
 
 namespace eventlog::test {
 
 inline Connector StartSource(Log& log, MysqlSourceOptions options,
                              const std::string& name = "shop") {
-  auto connector = Connector::Start(log, MysqlSource(std::move(options)),
-                                    {.name = name, .retry_backoff = absl::Milliseconds(10)});
-  INFO(connector.status());
-  REQUIRE(connector.ok());
-  return *std::move(connector);
+  auto connector = Must(Connector::Start(log, MysqlSource(std::move(options)),
+                                         {.name = name, .retry_backoff = absl::Milliseconds(10)}));
+  return connector;
 }
 
 inline void CatchUp(Connector& connector) {
@@ -40,17 +39,12 @@ inline std::string AwaitError(const Connector& connector, const std::string& wor
 // Returns the op, key and value of each record in a topic, such as `u {"id":1} {"id":1,"n":2}`.
 inline std::vector<std::string> Changes(Log& log, const std::string& topic) {
   std::vector<std::string> changes;
-  auto consumer = log.NewConsumer({.topics = {topic}});
-  REQUIRE(consumer.ok());
-  ConsumerRecords records;
-  do {
-    REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
-    for (const RecordView& record : records) {
-      changes.push_back(std::string(record.headers().Last("op").value_or("?")) + " " +
-                        (record.has_key() ? std::string(record.key()) : "-") + " " +
-                        (record.is_tombstone() ? "null" : std::string(record.value())));
-    }
-  } while (!records.caught_up());
+  auto consumer = Must(log.NewConsumer({.topics = {topic}}));
+  Drain(consumer, [&](const RecordView& record) {
+    changes.push_back(std::string(record.headers().Last("op").value_or("?")) + " " +
+                      (record.has_key() ? std::string(record.key()) : "-") + " " +
+                      (record.is_tombstone() ? "null" : std::string(record.value())));
+  });
   return changes;
 }
 

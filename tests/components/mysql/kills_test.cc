@@ -16,6 +16,7 @@
 #include "eventlog/mysql_source.h"
 #include "support/catch.h"
 #include "support/environment.h"
+#include "support/polling.h"
 
 namespace eventlog::test {
 namespace {
@@ -94,19 +95,15 @@ TEST_CASE("each committed row change reaches the log once and in order despite k
   std::map<int, int> counters;
   int changes = 0;
   Consumer consumer = *log.NewConsumer({.topics = {"shop.counters"}});
-  ConsumerRecords records;
-  do {
-    REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
-    for (const RecordView& record : records) {
-      const auto row = nlohmann::json::parse(record.value());
-      const int id = row["id"];
-      const int n = row["n"];
-      const bool is_next = !counters.contains(id) || counters[id] + 1 == n;
-      if (!is_next) FAIL_CHECK("row " << id << ": " << n << " follows " << counters[id]);
-      if (record.headers().Last("op") == "u") ++changes;
-      counters[id] = n;
-    }
-  } while (!records.caught_up());
+  Drain(consumer, [&](const RecordView& record) {
+    const auto row = nlohmann::json::parse(record.value());
+    const int id = row["id"];
+    const int n = row["n"];
+    const bool is_next = !counters.contains(id) || counters[id] + 1 == n;
+    if (!is_next) FAIL_CHECK("row " << id << ": " << n << " follows " << counters[id]);
+    if (record.headers().Last("op") == "u") ++changes;
+    counters[id] = n;
+  });
   CHECK(counters.size() == 20'000);
   int sum = 0;
   for (const auto& [id, n] : counters) sum += n;

@@ -2,7 +2,6 @@
 // on a Unix socket.
 #pragma once
 
-#include <fcntl.h>
 #include <mysql.h>
 #include <signal.h>
 #include <sys/wait.h>
@@ -18,6 +17,7 @@
 #include "components/mysql/flavor.h"
 #include "eventlog/mysql_source.h"
 #include "support/catch.h"
+#include "support/server_process.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -168,16 +168,7 @@ class SqlServer {
     command.emplace_back("--innodb-flush-method=nosync");
     command.push_back("--tmpdir=" + directory_.path());  // servers that share one would clash
     if (geteuid() == 0) command.emplace_back("--user=root");
-    std::vector<char*> words;
-    for (std::string& word : command) words.push_back(word.data());
-    words.push_back(nullptr);
-    const pid_t process = fork();
-    REQUIRE(process >= 0);
-    if (process != 0) return process;
-    const int log = open((directory_ / "log").c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
-    if (dup2(log, 1) < 0 || dup2(log, 2) < 0) _exit(126);
-    execv(words[0], words.data());
-    _exit(127);
+    return StartServer(std::move(command), directory_.path());
   }
 
   const TempDir directory_;

@@ -221,10 +221,9 @@ TEST_CASE("a topic is named after its table, with invalid characters escaped") {
     if (record.topic == "shop.order items") record.topic = "items";
     return true;
   };
-  auto renaming = Connector::Start(log, MysqlSource(server.options({"shop.order items"})),
-                                   {.name = "renaming", .transform = rename});
-  REQUIRE(renaming.ok());
-  CatchUp(*renaming);
+  auto renaming = Must(Connector::Start(log, MysqlSource(server.options({"shop.order items"})),
+                                        {.name = "renaming", .transform = rename}));
+  CatchUp(renaming);
   CHECK(Changes(log, "items").size() == 1);
 }
 

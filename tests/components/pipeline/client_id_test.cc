@@ -31,10 +31,8 @@ Log NewLog() {
 
 // Runs the pipeline's only connector.
 std::unique_ptr<Running> Start(const Pipeline& pipeline, Log& log) {
-  auto started = pipeline.connectors.at(0).start(log, /*standby=*/false);
-  INFO(started.status());
-  REQUIRE(started.ok());
-  return *std::move(started);
+  auto started = test::Must(pipeline.connectors.at(0).start(log, /*standby=*/false));
+  return started;
 }
 
 // Blocks until the log has stored the source's position, which implies that the broker has a

@@ -16,11 +16,9 @@ namespace eventlog::test {
 namespace {
 
 Connector Relay(Log& log, const std::string& connection, const std::string& name = "shop") {
-  auto started = Connector::Start(log, PostgresOutbox({.connection = connection}),
-                                  {.name = name, .retry_backoff = absl::Milliseconds(50)});
-  INFO(started.status());
-  REQUIRE(started.ok());
-  return *std::move(started);
+  auto started = Must(Connector::Start(log, PostgresOutbox({.connection = connection}),
+                                       {.name = name, .retry_backoff = absl::Milliseconds(50)}));
+  return started;
 }
 
 Log NewLog() {
@@ -66,8 +64,7 @@ TEST_CASE("a committed outbox row becomes a record with the same key, value, hea
   CatchUp(relay);
 
   auto consumer = log.NewConsumer({.topics = {"orders"}});
-  ConsumerRecords records;
-  REQUIRE(consumer->Poll(kTimeout, &records).ok());
+  const ConsumerRecords records = MustPoll(*consumer, kTimeout);
   REQUIRE(records.size() == 3);
   CHECK(records[0].key() == "order-1");
   CHECK(records[0].value() == R"({"state": "paid\n"})");

@@ -2,7 +2,6 @@
 // Unix socket.
 #pragma once
 
-#include <fcntl.h>
 #include <libpq-fe.h>
 #include <signal.h>
 #include <sys/stat.h>
@@ -17,6 +16,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "support/catch.h"
+#include "support/server_process.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -104,16 +104,7 @@ class PostgresServer {
   // Starts a command as the server's user, which is never root.
   pid_t Run(std::vector<std::string> command) const {
     command.insert(command.begin(), user_.begin(), user_.end());
-    std::vector<char*> words;
-    for (std::string& word : command) words.push_back(word.data());
-    words.push_back(nullptr);
-    const pid_t process = fork();
-    REQUIRE(process >= 0);
-    if (process != 0) return process;
-    const int log = open((directory_ / "log").c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
-    if (dup2(log, 1) < 0 || dup2(log, 2) < 0 || chdir("/") != 0) _exit(126);
-    execv(words[0], words.data());
-    _exit(127);
+    return StartServer(std::move(command), directory_.path());
   }
 
   // Back up and restore the data directory.

@@ -16,10 +16,8 @@ namespace {
 template <typename Task>
 Connector Start(Log& log, std::unique_ptr<Task> task, ConnectorOptions options) {
   options.retry_backoff = absl::Milliseconds(50);
-  auto started = Connector::Start(log, std::move(task), options);
-  INFO(started.status());
-  REQUIRE(started.ok());
-  return *std::move(started);
+  auto started = Must(Connector::Start(log, std::move(task), options));
+  return started;
 }
 
 Connector Store(Log& log, const PostgresServer& server, const std::string& statement) {

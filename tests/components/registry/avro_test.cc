@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "support/catch.h"
+#include "support/must.h"
 #include "test_broker/registry/avro_resolution.h"
 #include "test_broker/registry/avro_schema.h"
 
@@ -65,9 +66,9 @@ TEST_CASE("equivalent spellings of an Avro schema have the same identity", "[kaf
 }
 
 TEST_CASE("an Avro schema can have comments, which are removed from its text", "[kafka]") {
-  const auto schema = Avro("/* it's */ {'type': // a\n 'int', 'x': 'a\\'//b/*c*/\\\\' /**/}");
-  REQUIRE(schema.ok());
-  CHECK(schema->text == R"({"type":"int","x":"a\"//b/*c*/\\"})");
+  const auto schema =
+      test::Must(Avro("/* it's */ {'type': // a\n 'int', 'x': 'a\\'//b/*c*/\\\\' /**/}"));
+  CHECK(schema.text == R"({"type":"int","x":"a\"//b/*c*/\\"})");
 }
 
 // The expected texts are those of Schema.toString in Java's Avro 1.12.1.
@@ -94,10 +95,9 @@ TEST_CASE("the text of an Avro schema has the form that Java writes", "[kafka]")
 TEST_CASE("the text of an Avro schema keeps names that a short form would confuse", "[kafka]") {
   for (const std::string name : {"a.int", ".R"}) {
     const auto schema =
-        Avro(RecordWith("{'name': 'x', 'type': {'type': 'fixed', 'size': 1, 'name': '" + name +
-                        "'}}, {'name': 'y', 'type': '" + name + "'}"));
-    REQUIRE(schema.ok());
-    CHECK(ParseAvro(schema->text)->identity == schema->identity);
+        test::Must(Avro(RecordWith("{'name': 'x', 'type': {'type': 'fixed', 'size': 1, 'name': '" +
+                                   name + "'}}, {'name': 'y', 'type': '" + name + "'}")));
+    CHECK(ParseAvro(schema.text)->identity == schema.identity);
   }
 }
 
@@ -107,11 +107,10 @@ TEST_CASE("an Avro type can be defined after its first use, or repeatedly", "[ka
         RecordWith("{'name': 'x', 'type': " + first + "}, {'name': 'y', 'type': " + second + "}"));
   };
   const std::string fixed = "{'type': 'fixed', 'name': 'F', 'size': 1}";
-  const auto forward = pair("'F'", fixed);
-  REQUIRE(forward.ok());
-  CHECK(forward->identity == pair(fixed, "'F'")->identity);
-  CHECK(forward->identity == pair(fixed, fixed)->identity);
-  CHECK(forward->text ==
+  const auto forward = test::Must(pair("'F'", fixed));
+  CHECK(forward.identity == pair(fixed, "'F'")->identity);
+  CHECK(forward.identity == pair(fixed, fixed)->identity);
+  CHECK(forward.text ==
         R"({"type":"record","name":"R","namespace":"a","fields":[{"name":"x","type":)"
         R"({"type":"fixed","name":"F","size":1}},{"name":"y","type":"F"}]})");
   // A type without a namespace does not inherit one when it is moved.

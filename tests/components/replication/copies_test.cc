@@ -25,13 +25,12 @@ void AppendLarge(Log& log, int count) {
 
 // Accepts all available jobs and returns their number.
 int FinishJobs(Log& log) {
-  auto worker = log.NewShareConsumer({.group = "workers", .topics = {"jobs"}});
-  REQUIRE(worker.ok());
+  auto worker = Must(log.NewShareConsumer({.group = "workers", .topics = {"jobs"}}));
   ConsumerRecords records;
   for (int finished = 0;; ++finished) {
-    REQUIRE(worker->Poll({}, &records).ok());
+    REQUIRE(worker.Poll({}, &records).ok());
     if (records.empty()) return finished;
-    REQUIRE(worker->Accept(records[0]).ok());
+    REQUIRE(worker.Accept(records[0]).ok());
   }
 }
 
@@ -296,16 +295,14 @@ TEST_CASE("a producer's lingering records block neither replication nor deletion
   Machines machines;
   Replica leader = machines.Open(&machines.disks[0], "a");
   Replica follower = machines.Open(&machines.disks[1], "b", "a");
-  auto topic = leader.log().OpenTopic("x", {.linger = absl::Hours(1)});
-  REQUIRE(topic.ok());
-  auto producer = leader.log().NewProducer();
-  REQUIRE(producer.ok());
-  REQUIRE(producer->Send(*topic, {.value = "waits"}).ok());
+  auto topic = Must(leader.log().OpenTopic("x", {.linger = absl::Hours(1)}));
+  auto producer = Must(leader.log().NewProducer());
+  REQUIRE(producer.Send(topic, {.value = "waits"}).ok());
   AppendLarge(leader.log(), 50);
   machines.Run(leader, absl::Seconds(5));
   CHECK(EndOf(follower, "t") == 50);
-  REQUIRE(producer->Flush().ok());
-  CHECK(topic->GetWatermarks(0)->high_watermark == 1);
+  REQUIRE(producer.Flush().ok());
+  CHECK(topic.GetWatermarks(0)->high_watermark == 1);
 }
 
 TEST_CASE("a follower erases deleted records from its journal", "[replication]") {

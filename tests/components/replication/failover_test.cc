@@ -9,22 +9,19 @@
 #include "eventlog/testing/manual_clock.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
 
 struct Shop {
   Replica Open(const std::string& name) {
-    auto replica = Replica::Open({.memory = true, .clock = &clock}, network.Node(name));
-    INFO(replica.status());
-    REQUIRE(replica.ok());
-    return *std::move(replica);
+    auto replica = Must(Replica::Open({.memory = true, .clock = &clock}, network.Node(name)));
+    return replica;
   }
   static Topic Orders(Replica& replica) {
-    auto orders = replica.log().OpenTopic("orders", {.durability = Durability::kReplicated});
-    INFO(orders.status());
-    REQUIRE(orders.ok());
-    return *std::move(orders);
+    auto orders = Must(replica.log().OpenTopic("orders", {.durability = Durability::kReplicated}));
+    return orders;
   }
 
   ManualClock clock;
@@ -131,17 +128,16 @@ TEST_CASE("a leader that cannot renew its lease fails its pending appends with a
   ReplicaOptions options = shop.network.Node("first");
   FullCoordinator coordinator(options.coordinator);
   options.coordinator = &coordinator;
-  auto first = Replica::Open({.memory = true, .clock = &shop.clock}, options);
-  REQUIRE(first.ok());
+  auto first = Must(Replica::Open({.memory = true, .clock = &shop.clock}, options));
   Replica second = shop.Open("second");
-  const Topic orders = Shop::Orders(*first);
+  const Topic orders = Shop::Orders(first);
   REQUIRE(orders.Append({.value = "placed"}).ok());
   coordinator.is_full = true;
   shop.network.Isolate("second");
   CHECK(ReasonOf(orders.Append({.value = "late"}).status()) == ErrorReason::kTimedOut);
   coordinator.is_full = false;
   shop.network.Heal();
-  REQUIRE(first->AwaitLeadership(absl::Minutes(5)).ok());
+  REQUIRE(first.AwaitLeadership(absl::Minutes(5)).ok());
   CHECK(orders.Append({.value = "placed"}).ok());
 }
 
@@ -150,9 +146,8 @@ TEST_CASE("an up-to-date follower with a full disk can become the leader", "[rep
   MemoryFileSystem memory;
   FaultFileSystem disk(&memory);
   Replica first = shop.Open("first");
-  auto second = Replica::Open({.directory = "log", .clock = &shop.clock, .file_system = &disk},
-                              shop.network.Node("second"));
-  REQUIRE(second.ok());
+  auto second = Must(Replica::Open({.directory = "log", .clock = &shop.clock, .file_system = &disk},
+                                   shop.network.Node("second")));
   REQUIRE(Shop::Orders(first).Append({.value = "placed"}).ok());
   for (int i = 0; i < 10; ++i) {
     shop.clock.Advance(absl::Milliseconds(100));
@@ -160,7 +155,7 @@ TEST_CASE("an up-to-date follower with a full disk can become the leader", "[rep
   }
   disk.FailAll("Allocate", FaultFileSystem::Fault::kDiskFull);
   shop.network.Isolate("first");
-  CHECK(second->AwaitLeadership(absl::Minutes(5)).ok());
+  CHECK(second.AwaitLeadership(absl::Minutes(5)).ok());
 }
 
 }  // namespace

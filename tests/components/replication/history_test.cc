@@ -14,6 +14,7 @@
 #include "fmt/format.h"
 #include "support/catch.h"
 #include "support/environment.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
@@ -33,10 +34,8 @@ class History {
   void Heal() {
     HealAll();
     Node* const leader = AwaitLeader();
-    auto topic = leader->replica->log().OpenTopic("t");
-    INFO(topic.status());
-    REQUIRE(topic.ok());
-    REQUIRE(topic->Append({.value = "healed"}).ok());
+    auto topic = Must(leader->replica->log().OpenTopic("t"));
+    REQUIRE(topic.Append({.value = "healed"}).ok());
     const std::string contents = Contents(leader);
     for (const std::string& value : acknowledged_) {
       INFO("lost " << value);
@@ -69,10 +68,8 @@ class History {
     LogOptions log = {.directory = "log", .clock = &clock_, .file_system = node->disk.get()};
     log.max_write_bytes = log.max_record_bytes = 512 << 10;
     log.tuning.journal_bytes = 1 << 20;  // replicas discard entries early, which forces full copies
-    auto replica = Replica::Open(log, network_.Node(NameOf(*node)));
-    INFO(replica.status());
-    REQUIRE(replica.ok());
-    node->replica = *std::move(replica);
+    auto replica = Must(Replica::Open(log, network_.Node(NameOf(*node))));
+    node->replica = std::move(replica);
   }
 
   void Wait(absl::Duration time) {

@@ -5,23 +5,22 @@
 #include "components/replication/machines.h"
 #include "eventlog/errors.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
 
 void AppendTo(Replica& replica, int count, const std::string& value) {
-  auto topic = replica.log().OpenTopic("t");
-  REQUIRE(topic.ok());
-  for (int i = 0; i < count; ++i) REQUIRE(topic->Append({.value = value}).ok());
+  auto topic = Must(replica.log().OpenTopic("t"));
+  for (int i = 0; i < count; ++i) REQUIRE(topic.Append({.value = value}).ok());
 }
 
 std::string LastIn(Replica& replica) {
-  auto consumer = replica.log().NewConsumer({.topics = {"t"}});
-  REQUIRE(consumer.ok());
+  auto consumer = Must(replica.log().NewConsumer({.topics = {"t"}}));
   std::string last;
   ConsumerRecords records;
   do {
-    REQUIRE(consumer->Poll({}, &records).ok());
+    REQUIRE(consumer.Poll({}, &records).ok());
     if (!records.empty()) last = records[records.size() - 1].value();
   } while (!records.caught_up());
   return last;

@@ -4,16 +4,15 @@
 
 #include "components/replication/site.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
 
 Topic Orders(Machine& machine, int partitions = 1) {
-  auto orders = machine.replica->log().OpenTopic(
-      "orders", {.partitions = partitions, .durability = Durability::kReplicated});
-  INFO(orders.status());
-  REQUIRE(orders.ok());
-  return *std::move(orders);
+  auto orders = Must(machine.replica->log().OpenTopic(
+      "orders", {.partitions = partitions, .durability = Durability::kReplicated}));
+  return orders;
 }
 
 // Returns the watermarks of partition 0, or -1 values if the machine does not have the topic yet.

@@ -10,6 +10,7 @@
 #include "eventlog/testing/manual_clock.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 
@@ -30,10 +31,8 @@ struct Machines {
     return Replica::Open(LogOn(disk), options);
   }
   Replica Open(FileSystem* disk, const std::string& name, const std::string& leader = "") {
-    auto replica = TryOpen(disk, name, leader);
-    INFO(replica.status());
-    REQUIRE(replica.ok());
-    return *std::move(replica);
+    auto replica = Must(TryOpen(disk, name, leader));
+    return replica;
   }
   // Advances the clock and runs the tasks of all replicas.
   void Run(Replica& any, absl::Duration time) {

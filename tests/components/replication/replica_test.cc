@@ -11,6 +11,7 @@
 #include "format/file_names.h"
 #include "format/replica_status.h"
 #include "support/catch.h"
+#include "support/polling.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -96,8 +97,7 @@ TEST_CASE("an entry larger than one message is replicated intact", "[replication
   machines.Run(leader, absl::Seconds(100));
   REQUIRE(EndOf(follower, "t") == 4);
   auto consumer = follower.log().NewConsumer({.topics = {"t"}});
-  ConsumerRecords records;
-  REQUIRE(consumer->Poll({}, &records).ok());
+  const ConsumerRecords records = MustPoll(*consumer);
   CHECK(records[0].value() == std::string(900'000, 'a'));
 }
 
@@ -178,10 +178,9 @@ TEST_CASE("Log::Open rejects a replica's log until its replica directory is remo
   INFO(refused);
   CHECK(ReasonOf(refused) == ErrorReason::kNotLeader);
   std::filesystem::remove_all(internal::ReplicaDirectory(directory.path()));
-  auto log = Log::Open({.directory = directory.path()});
-  REQUIRE(log.ok());
-  CHECK(log->OpenTopic("t")->GetWatermarks(0)->high_watermark == 1);
-  REQUIRE(log->Close().ok());
+  auto log = Must(Log::Open({.directory = directory.path()}));
+  CHECK(log.OpenTopic("t")->GetWatermarks(0)->high_watermark == 1);
+  REQUIRE(log.Close().ok());
   REQUIRE(Log::Destroy(directory.path()).ok());
 }
 
@@ -212,8 +211,7 @@ TEST_CASE("a consumer that was opened on a follower resumes at the former leader
   for (const char* value : {"a", "b"}) REQUIRE(topic.Append({.value = value}).ok());
   machines.Run(leader, absl::Seconds(5));
   auto consumer = standby.log().NewConsumer({.group = "g", .topics = {"t"}, .max_poll_records = 1});
-  ConsumerRecords records;
-  REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+  ConsumerRecords records = MustPoll(*consumer);
   WriteBatch stale;
   stale.CommitOffsets(consumer->GroupMetadata(), records.NextOffsets());
   REQUIRE(leader.log().AlterOffsets("g", {{"t", 0, 2}}).ok());

@@ -9,6 +9,7 @@
 #include "eventlog/testing/manual_clock.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 
@@ -30,10 +31,8 @@ struct Site {
     log.tuning.journal_bytes = 1 << 20;
     ReplicaOptions options = network.Node(machine == &a ? "a" : machine == &b ? "b" : "c");
     if (copy_bytes_per_second > 0) options.copy_bytes_per_second = copy_bytes_per_second;
-    auto replica = Replica::Open(log, options);
-    INFO(replica.status());
-    REQUIRE(replica.ok());
-    machine->replica = *std::move(replica);
+    auto replica = Must(Replica::Open(log, options));
+    machine->replica = std::move(replica);
   }
   static void CutPower(Machine* machine) {
     machine->disk.CutPower();

@@ -9,6 +9,7 @@
 #include "support/catch.h"
 #include "support/certificates.h"
 #include "support/free_port.h"
+#include "support/must.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -16,12 +17,11 @@ namespace {
 
 TEST_CASE("a follower connects to the leader at its advertised address", "[replication]") {
   const TempDir directory;
-  const auto network = NewTcpTransport({.tls = Certify(directory / "a", "serverAuth,clientAuth")});
-  INFO(network.status());
-  REQUIRE(network.ok());
+  const auto network =
+      Must(NewTcpTransport({.tls = Certify(directory / "a", "serverAuth,clientAuth")}));
   internal::OwnCoordinator coordinator;
   const std::string port = std::to_string(FreePort());
-  ReplicaOptions options = {.transport = network->get(),
+  ReplicaOptions options = {.transport = network.get(),
                             .address = "127.0.0.1:" + port,
                             .coordinator = &coordinator,
                             .advertised_address = "localhost:" + port};
@@ -30,15 +30,14 @@ TEST_CASE("a follower connects to the leader at its advertised address", "[repli
   REQUIRE(leader->AwaitLeadership(absl::Minutes(1)).ok());
   REQUIRE(leader->log().OpenTopic("t")->Append({.value = "v"}).ok());
   options.address = options.advertised_address = "127.0.0.1:" + std::to_string(FreePort());
-  auto follower = Replica::Open({.memory = true}, options);
-  REQUIRE(follower.ok());
+  auto follower = Must(Replica::Open({.memory = true}, options));
   const auto has_record = [&] {
-    const auto topic = follower->log().DescribeTopic("t");
+    const auto topic = follower.log().DescribeTopic("t");
     return topic.ok() && topic->partitions[0].watermarks.high_watermark == 1;
   };
   for (int i = 0; i < 600 && !has_record(); ++i) absl::SleepFor(absl::Milliseconds(50));
   CHECK(has_record());
-  CHECK(follower->leader() == "localhost:" + port);
+  CHECK(follower.leader() == "localhost:" + port);
 }
 
 TEST_CASE("Replica::Open rejects an address that other replicas cannot connect to",

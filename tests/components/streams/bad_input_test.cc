@@ -28,14 +28,9 @@ std::string HeaderOf(const Record& record, std::string_view key) {
 }
 
 std::vector<Record> ReadRecords(Log* log, const std::string& topic) {
-  auto consumer = log->NewConsumer({.topics = {topic}});
-  REQUIRE(consumer.ok());
+  auto consumer = Must(log->NewConsumer({.topics = {topic}}));
   std::vector<Record> result;
-  ConsumerRecords records;
-  do {
-    REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
-    for (const RecordView& record : records) result.push_back(record.ToOwned());
-  } while (!records.caught_up());
+  Drain(consumer, [&](const RecordView& record) { result.push_back(record.ToOwned()); });
   return result;
 }
 
@@ -76,16 +71,15 @@ TEST_CASE("without a dead-letter topic, Streams stops at a bad record and later 
   const StreamsOptions options = {.application_id = "app", .num_stream_threads = threads};
   {
     const StreamsBuilder program = CountAndCheck([](const Text& value) { return value == "bad"; });
-    auto streams = Streams::Start(log, program, options);
-    REQUIRE(streams.ok());
+    auto streams = Must(Streams::Start(log, program, options));
     for (int i = 0; i < 2; ++i) {
-      const absl::Status stopped = streams->CatchUp();
+      const absl::Status stopped = streams.CatchUp();
       CHECK(absl::IsInvalidArgument(stopped));
       CHECK_THAT(std::string(stopped.message()),
                  Contains("what is this?") && Contains("in-0 offset 1"));
     }
-    CHECK(streams->Describe().state == State::kStopped);
-    CHECK(absl::IsInvalidArgument(streams->Close()));
+    CHECK(streams.Describe().state == State::kStopped);
+    CHECK(absl::IsInvalidArgument(streams.Close()));
   }
   CHECK(ReadTopic(&log, "checked") == Lines{"1"});
   CHECK(ReadTopic(&log, "out") == Lines{ToBytes(int64_t{1})});
@@ -152,14 +146,13 @@ TEST_CASE("a record whose results exceed the write size limit is not dead-letter
         return std::vector<Text>(static_cast<std::size_t>(copies), Text(1000, 'x'));
       })
       .To("out");
-  auto streams = Streams::Start(small.log, builder, kWithDeadLetters);
-  REQUIRE(streams.ok());
+  auto streams = Must(Streams::Start(small.log, builder, kWithDeadLetters));
   int64_t results = 0;
   for (const int64_t copies : {1, 30, 30, 30, 500, 30, 1}) {
     results += copies;
     REQUIRE(small.in.Append({.key = "k", .value = ToBytes(copies)}).ok());
   }
-  REQUIRE(streams->CatchUp().ok());
+  REQUIRE(streams.CatchUp().ok());
   CHECK(small.out.GetWatermarks(0)->high_watermark == results);
   CHECK(ReadRecords(&small.log, "dead").empty());
 }
@@ -175,12 +168,11 @@ TEST_CASE("a record is dead-lettered if a result or store entry exceeds max_reco
   } else {
     in.MapValues([](const Text& value) { return value + value; }).To("out");
   }
-  auto streams = Streams::Start(small.log, builder, kWithDeadLetters);
-  REQUIRE(streams.ok());
+  auto streams = Must(Streams::Start(small.log, builder, kWithDeadLetters));
   for (int i = 0; i < 3; ++i) {
     REQUIRE(small.in.Append({.key = "k", .value = Text(i == 1 ? 20'000 : 13'000, 'x')}).ok());
   }
-  REQUIRE(streams->CatchUp().ok());
+  REQUIRE(streams.CatchUp().ok());
   const auto dead = ReadRecords(&small.log, "dead");
   REQUIRE(dead.size() == 1);
   CHECK(dead[0].value->size() == 20'000);
@@ -191,14 +183,13 @@ TEST_CASE("Streams dead-letters many large records despite a small write size li
   SmallWrites small;
   StreamsBuilder builder;
   builder.Stream<Text, int64_t>("in").To("out");
-  auto streams = Streams::Start(small.log, builder, kWithDeadLetters);
-  REQUIRE(streams.ok());
+  auto streams = Must(Streams::Start(small.log, builder, kWithDeadLetters));
   const Text large(10'000, 'h');
   for (int i = 0; i < 20; ++i) {
     REQUIRE(small.in.Append({.value = "bad", .headers = {{"large", large}}}).ok());
   }
   REQUIRE(small.in.Append({.value = Text((32 << 10) - 100, 'x')}).ok());
-  REQUIRE(streams->CatchUp().ok());
+  REQUIRE(streams.CatchUp().ok());
   CHECK(ReadRecords(&small.log, "dead").size() == 21);
 }
 
@@ -213,15 +204,14 @@ TEST_CASE("Streams writes the results that precede a bad record, even if the dis
     REQUIRE(log.OpenTopic("in")->Append({.key = "key", .value = value}).ok());
   }
   const StreamsBuilder program = CountAndCheck([](const Text& value) { return value == "bad"; });
-  auto streams = Streams::Start(log, program, {.application_id = "app"});
-  REQUIRE(streams.ok());
+  auto streams = Must(Streams::Start(log, program, {.application_id = "app"}));
   calls.FailAll("WriteAt", FaultFileSystem::Fault::kDiskFull);
   calls.FailAll("Allocate", FaultFileSystem::Fault::kDiskFull);
-  CHECK(ReasonOf(streams->CatchUp()) == ErrorReason::kDiskFull);
-  CHECK(streams->Describe().state == State::kRetrying);
+  CHECK(ReasonOf(streams.CatchUp()) == ErrorReason::kDiskFull);
+  CHECK(streams.Describe().state == State::kRetrying);
   calls.Heal();
-  CHECK_THAT(std::string(streams->CatchUp().message()), Contains("what is this?"));
-  CHECK(streams->Describe().state == State::kStopped);
+  CHECK_THAT(std::string(streams.CatchUp().message()), Contains("what is this?"));
+  CHECK(streams.Describe().state == State::kStopped);
   CHECK(ReadTopic(&log, "checked") == Lines{"1"});
 }
 
@@ -241,14 +231,12 @@ TEST_CASE("Streams skips input records that were deleted before it read them") {
   }
   append(5);
   REQUIRE(in.DeleteRecords(0, 6).ok());
-  auto streams = Streams::Start(log, program, options);
-  INFO(streams.status());
-  REQUIRE(streams.ok());
-  REQUIRE(streams->CatchUp().ok());
+  auto streams = Must(Streams::Start(log, program, options));
+  REQUIRE(streams.CatchUp().ok());
   CHECK(ReadTopic(&log, "checked").size() == 5);
   append(4);
   REQUIRE(in.DeleteRecords(0, 10).ok());  // while the application runs
-  REQUIRE(streams->CatchUp().ok());
+  REQUIRE(streams.CatchUp().ok());
   CHECK(ReadTopic(&log, "checked").size() == 7);
 }
 

@@ -10,15 +10,14 @@
 #include "eventlog/errors.h"
 #include "eventlog/testing/topology_test_driver.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 
 inline TopologyTestDriver StartDriver(const StreamsBuilder& program,
                                       const StreamsOptions& options = {.application_id = "test"}) {
-  auto driver = TopologyTestDriver::Start(program, options);
-  INFO(driver.status());
-  REQUIRE(driver.ok());
-  return *std::move(driver);
+  auto driver = Must(TopologyTestDriver::Start(program, options));
+  return driver;
 }
 
 inline void Pipe(TopologyTestDriver* driver, std::string_view topic, const std::string& key,
@@ -84,11 +83,9 @@ std::string TextOf(const T& value) {
 // Returns "key=value" for each new record, or "key=" for a tombstone.
 template <typename V = std::string>
 std::vector<std::string> ReadLines(TopologyTestDriver* driver, std::string_view topic) {
-  const auto records = driver->ReadRecords<std::string, V>(topic);
-  INFO(records.status());
-  REQUIRE(records.ok());
+  const auto records = Must(driver->ReadRecords<std::string, V>(topic));
   std::vector<std::string> lines;
-  for (const auto& record : *records) {
+  for (const auto& record : records) {
     lines.push_back(record.key + "=" + (record.value.has_value() ? TextOf(*record.value) : ""));
   }
   return lines;

@@ -8,6 +8,7 @@
 
 #include "eventlog/eventlog.h"
 #include "support/catch.h"
+#include "support/polling.h"
 
 namespace eventlog::streams_internal {
 namespace {
@@ -130,9 +131,8 @@ TEST_CASE("MemoryStore keeps an old session while a late record could merge it w
 TEST_CASE("every kind of store restores its entries from its changelog") {
   const auto kind = GENERATE(StoreKind::kTable, StoreKind::kKeyValue, StoreKind::kWindow,
                              StoreKind::kSession, StoreKind::kJoin);
-  auto log = Log::Open({.memory = true});
-  REQUIRE(log.ok());
-  const auto changelog = log->OpenTopic("changelog");
+  auto log = test::Must(Log::Open({.memory = true}));
+  const auto changelog = log.OpenTopic("changelog");
   const auto number = [](int64_t value) { return Ordered(value); };
   const std::map<StoreKind, std::string> keys = {
       {StoreKind::kTable, "key"},
@@ -152,11 +152,10 @@ TEST_CASE("every kind of store restores its entries from its changelog") {
   store.AppendChanges(*changelog, 0, [&](const Topic& topic, const ProducerRecord& record) {
     batch.Append(topic, record);
   });
-  REQUIRE(log->Write(batch).ok());
+  REQUIRE(log.Write(batch).ok());
 
-  auto consumer = log->NewConsumer({.topics = {"changelog"}});
-  ConsumerRecords records;
-  REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+  auto consumer = log.NewConsumer({.topics = {"changelog"}});
+  const ConsumerRecords records = test::MustPoll(*consumer);
   MemoryStore restored({.name = "store", .kind = kind});
   REQUIRE(restored.Restore(absl::MakeConstSpan(records.begin(), records.size())).ok());
   const StoredValue* const found = restored.Get(key);
@@ -167,12 +166,10 @@ TEST_CASE("every kind of store restores its entries from its changelog") {
 
 TEST_CASE("restoring a store rejects a changelog record with an invalid key") {
   const auto kind = GENERATE(StoreKind::kWindow, StoreKind::kSession, StoreKind::kJoin);
-  auto log = Log::Open({.memory = true});
-  REQUIRE(log.ok());
-  REQUIRE(log->OpenTopic("changelog")->Append({.key = "short", .value = "v"}).ok());
-  auto consumer = log->NewConsumer({.topics = {"changelog"}});
-  ConsumerRecords records;
-  REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+  auto log = test::Must(Log::Open({.memory = true}));
+  REQUIRE(log.OpenTopic("changelog")->Append({.key = "short", .value = "v"}).ok());
+  auto consumer = log.NewConsumer({.topics = {"changelog"}});
+  const ConsumerRecords records = test::MustPoll(*consumer);
   MemoryStore store({.name = "store", .kind = kind});
   const absl::Status restored = store.Restore(absl::MakeConstSpan(records.begin(), records.size()));
   CHECK(ReasonOf(restored) == ErrorReason::kCorruptData);

@@ -221,8 +221,7 @@ TEST_CASE("results inherit the headers of their input record") {
   REQUIRE(in->Append({.value = "a"}).ok());
   REQUIRE(driver.streams().CatchUp().ok());
   auto out = driver.log().NewConsumer({.topics = {"out"}});
-  ConsumerRecords records;
-  REQUIRE(out->Poll(absl::ZeroDuration(), &records).ok());
+  const ConsumerRecords records = MustPoll(*out);
   REQUIRE(records.size() == 2);
   CHECK(records[0].headers().Last("trace") == "1");
   CHECK(records[1].headers().empty());

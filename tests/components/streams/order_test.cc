@@ -103,11 +103,10 @@ TEST_CASE("a record appended mid-poll is not dropped as late because another par
   Log log = OpenLog({.memory = true, .clock = &clock});
   in = *log.OpenTopic("in", {.partitions = 2});
   REQUIRE(in->Append({.value = "first", .timestamp = begin, .partition = 1}).ok());
-  auto streams = Streams::Start(log, builder, {.application_id = "app"});
-  REQUIRE(streams.ok());
-  REQUIRE(streams->CatchUp().ok());
+  auto streams = Must(Streams::Start(log, builder, {.application_id = "app"}));
+  REQUIRE(streams.CatchUp().ok());
   int64_t late = 0;
-  for (const auto& task : streams->Describe().tasks) late += task.late;
+  for (const auto& task : streams.Describe().tasks) late += task.late;
   CHECK(late == 0);
 }
 
@@ -122,9 +121,8 @@ TEST_CASE(
                     .step = [](StreamTask&, const Item&, Next) { return absl::OkStatus(); },
                     .source = topology.AddTopic("in")});
   const StreamsOptions options = {.application_id = "app"};
-  const auto plan = MakePlan(&log, topology, options);
-  REQUIRE(plan.ok());
-  const Program program = {topology, options, &log, log.options(), *plan};
+  const auto plan = Must(MakePlan(&log, topology, options));
+  const Program program = {topology, options, &log, log.options(), plan};
   Task first(program, 0, 0);
   Task second(program, 0, 1);
   REQUIRE(first.Open().ok());

@@ -38,9 +38,8 @@ void Append(Log* log, int from, int to) {
 }
 
 int64_t CountOf(const Streams& streams, const CountProgram& program, const Text& key) {
-  const auto store = streams.Store(program.counts);
-  REQUIRE(store.ok());
-  return store->Get(key)->value_or(0);
+  const auto store = Must(streams.Store(program.counts));
+  return store.Get(key)->value_or(0);
 }
 
 TEST_CASE("Streams resumes where it stopped, with any number of threads", "[once]") {
@@ -49,15 +48,13 @@ TEST_CASE("Streams resumes where it stopped, with any number of threads", "[once
   for (int run = 0; run < 3; ++run) {
     Log log = OpenWithTopics(&place);
     const CountProgram program;
-    auto streams = Streams::Start(log, program.builder,
-                                  {.application_id = "app", .num_stream_threads = threads});
-    INFO(streams.status());
-    REQUIRE(streams.ok());
-    CHECK(CountOf(*streams, program, "3") == run * 100);
+    auto streams = Must(Streams::Start(log, program.builder,
+                                       {.application_id = "app", .num_stream_threads = threads}));
+    CHECK(CountOf(streams, program, "3") == run * 100);
     Append(&log, run * 700, run * 700 + 700);
-    REQUIRE(streams->CatchUp().ok());
-    CHECK(CountOf(*streams, program, "3") == (run + 1) * 100);
-    REQUIRE(streams->Close().ok());
+    REQUIRE(streams.CatchUp().ok());
+    CHECK(CountOf(streams, program, "3") == (run + 1) * 100);
+    REQUIRE(streams.Close().ok());
     REQUIRE(log.Close().ok());
   }
 }
@@ -76,9 +73,9 @@ TEST_CASE("Streams does not repeat a punctuation after a restart") {
   for (const int second : {1, 2, 12}) {
     REQUIRE(
         in->Append({.key = "k", .value = "v", .timestamp = absl::FromUnixSeconds(second)}).ok());
-    auto streams = Streams::Start(log, builder, {.application_id = "app", .num_stream_threads = 0});
-    REQUIRE(streams.ok());
-    REQUIRE(streams->CatchUp().ok());
+    auto streams =
+        Must(Streams::Start(log, builder, {.application_id = "app", .num_stream_threads = 0}));
+    REQUIRE(streams.CatchUp().ok());
     CHECK(out->GetWatermarks(0)->high_watermark == (second == 12 ? 2 : 1));
   }
 }
@@ -178,15 +175,14 @@ TEST_CASE("Streams::Describe reports the state, and the lag and record count of 
   Log log = OpenWithTopics(&place);
   Append(&log, 0, 30);
   const CountProgram program;
-  auto streams =
-      Streams::Start(log, program.builder, {.application_id = "app", .num_stream_threads = 0});
-  REQUIRE(streams.ok());
-  StreamsDescription now = streams->Describe();
+  auto streams = Must(
+      Streams::Start(log, program.builder, {.application_id = "app", .num_stream_threads = 0}));
+  StreamsDescription now = streams.Describe();
   CHECK(now.state == StreamsDescription::State::kRunning);
   REQUIRE(now.tasks.size() == 6);
   CHECK(now.tasks[0].lag == 10);
-  REQUIRE(streams->CatchUp().ok());
-  now = streams->Describe();
+  REQUIRE(streams.CatchUp().ok());
+  now = streams.Describe();
   int64_t records = 0;
   for (const auto& task : now.tasks) {
     CHECK(task.lag == 0);
@@ -194,8 +190,8 @@ TEST_CASE("Streams::Describe reports the state, and the lag and record count of 
   }
   CHECK(records == 60);
   REQUIRE(log.Close().ok());
-  CHECK(ReasonOf(streams->CatchUp()) == ErrorReason::kClosed);
-  CHECK(streams->Describe().state == StreamsDescription::State::kStopped);
+  CHECK(ReasonOf(streams.CatchUp()) == ErrorReason::kClosed);
+  CHECK(streams.Describe().state == StreamsDescription::State::kStopped);
 }
 
 TEST_CASE("Streams can dead-letter a record that exceeds the current max_record_bytes") {
@@ -213,11 +209,10 @@ TEST_CASE("Streams can dead-letter a record that exceeds the current max_record_
   builder.Stream<Text, Text>("in")
       .Filter([](const Text&) { return absl::StatusOr<bool>(absl::InternalError("no")); })
       .To("out");
-  auto streams = Streams::Start(
+  auto streams = Must(Streams::Start(
       log, builder,
-      {.application_id = "app", .num_stream_threads = 0, .dead_letter_topic = "failed"});
-  REQUIRE(streams.ok());
-  CHECK(streams->CatchUp() == absl::OkStatus());
+      {.application_id = "app", .num_stream_threads = 0, .dead_letter_topic = "failed"}));
+  CHECK(streams.CatchUp() == absl::OkStatus());
   CHECK(ReadTopic(&log, "failed") == std::vector<std::string>{std::string(10'000, 'x')});
 }
 

@@ -21,9 +21,8 @@ Results Undisturbed(const Input& input) {
 }
 
 int64_t CountOf(const WholeRun& run, const std::string& page) {
-  const auto store = run.streams().Store(run.program().counts);
-  REQUIRE(store.ok());
-  return store->Get(page)->value_or(0);
+  const auto store = Must(run.streams().Store(run.program().counts));
+  return store.Get(page)->value_or(0);
 }
 
 TEST_CASE("Streams on a follower serves queries and starts processing after promotion") {

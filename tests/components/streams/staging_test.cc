@@ -341,11 +341,10 @@ TEST_CASE("an application does not stage results after those that another instan
   StagingLog run(&disk);
   const StreamsBuilder topology = FanOutTopology(FanOut::kFlatMap);
   run.Prepare(FanOut::kFlatMap, topology);
-  auto streams = Streams::Start(run.log, topology, run.options);
-  REQUIRE(streams.ok());
+  auto streams = Must(Streams::Start(run.log, topology, run.options));
   run.LeavePending("earlier");
-  CHECK(ReasonOf(streams->CatchUp()) == ErrorReason::kConflict);
-  REQUIRE(streams->CatchUp() == absl::OkStatus());
+  CHECK(ReasonOf(streams.CatchUp()) == ErrorReason::kConflict);
+  REQUIRE(streams.CatchUp() == absl::OkStatus());
   Lines expected = FanOutValues();
   expected.insert(expected.begin(), "earlier");
   CHECK((ReadTopic(&run.log, "out") == expected));
@@ -404,17 +403,16 @@ TEST_CASE("results that span several writes are written exactly once after a dis
     FaultFileSystem calls(&disk);
     StagingLog run(&calls);
     run.Prepare(FanOut::kPunctuator, topology);
-    auto streams = Streams::Start(run.log, topology, {.application_id = "app"});
-    REQUIRE(streams.ok());
+    auto streams = Must(Streams::Start(run.log, topology, {.application_id = "app"}));
     left = failing;
     calls.Intercept([&](const FaultFileSystem::Call& call) {
       const bool fails = call.name == "WriteAt" && --left < 0;
       return fails ? FaultFileSystem::ErrorOf(fault, call) : absl::OkStatus();
     });
-    streams->CatchUp().IgnoreError();
+    streams.CatchUp().IgnoreError();
     calls.Heal();
     REQUIRE(run.log.Reopen().ok());
-    REQUIRE(streams->CatchUp() == absl::OkStatus());
+    REQUIRE(streams.CatchUp() == absl::OkStatus());
     REQUIRE(run.HasEachResultOnce());
   }
   CHECK(failing > 10);

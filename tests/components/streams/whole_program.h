@@ -17,6 +17,7 @@
 #include "fmt/format.h"
 #include "support/catch.h"
 #include "support/lab/rng.h"
+#include "support/polling.h"
 
 namespace eventlog::test {
 
@@ -273,18 +274,13 @@ class WholeRun {
 
   Results Read() {
     Results results;
-    auto consumer = log_.NewConsumer({.topics = {"results", "late"}});
-    REQUIRE(consumer.ok());
-    ConsumerRecords records;
-    do {
-      REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
-      for (const RecordView& record : records) {
-        const std::string key(record.key());
-        const std::string name = record.topic() == "late" ? "late" : key.substr(0, key.find(' '));
-        results[name].push_back(fmt::format("{}={} at {}", key, record.value(),
-                                            absl::ToUnixMillis(record.timestamp())));
-      }
-    } while (!records.caught_up());
+    auto consumer = Must(log_.NewConsumer({.topics = {"results", "late"}}));
+    Drain(consumer, [&](const RecordView& record) {
+      const std::string key(record.key());
+      const std::string name = record.topic() == "late" ? "late" : key.substr(0, key.find(' '));
+      results[name].push_back(
+          fmt::format("{}={} at {}", key, record.value(), absl::ToUnixMillis(record.timestamp())));
+    });
     return results;
   }
 

@@ -42,10 +42,9 @@ TEST_CASE("a record that bridges two sessions merges their results in time order
 
 // Returns "start-end=count" for each session, with times in seconds, such as "1-9=3".
 Lines ReadSessions(TopologyTestDriver* driver, std::string_view topic) {
-  const auto records = driver->ReadRecords<Session<Text>, int64_t>(topic);
-  REQUIRE(records.ok());
+  const auto records = Must(driver->ReadRecords<Session<Text>, int64_t>(topic));
   Lines lines;
-  for (const auto& record : *records) {
+  for (const auto& record : records) {
     if (!record.value.has_value()) continue;
     lines.push_back(absl::StrCat(absl::ToInt64Seconds(record.key.start - kNoon), "-",
                                  absl::ToInt64Seconds(record.key.end - kNoon), "=", *record.value));

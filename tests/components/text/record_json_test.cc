@@ -5,6 +5,7 @@
 
 #include "eventlog/errors.h"
 #include "support/catch.h"
+#include "support/must.h"
 #include "text/json_text.h"
 
 namespace eventlog::text {
@@ -20,9 +21,8 @@ std::string ToJson(const RecordFields& record) {
 
 // Converts the fields to JSON, parses the result, and converts it to JSON again.
 std::string RoundTripped(const RecordFields& fields) {
-  const auto parsed = FromJson(ToJson(fields));
-  REQUIRE(parsed.ok());
-  const ProducerRecord record = parsed->ToProducerRecord();
+  const auto parsed = test::Must(FromJson(ToJson(fields)));
+  const ProducerRecord record = parsed.ToProducerRecord();
   return ToJson({.topic = fields.topic,
                  .partition = record.partition,
                  .offset = fields.offset,
@@ -91,10 +91,9 @@ TEST_CASE("invalid UTF-8 round-trips through base64", "[text]") {
   for (const std::string text : {"\xc3", "\xc0\x80", "\xe0\x80\x80", "\xed\xa0\x80",
                                  "\xf4\x90\x80\x80", "\xf5\x80\x80\x80", "\x80", "\xe2\x28\xa1"}) {
     CHECK(ToJson({.value = text}).find("base64") != std::string::npos);
-    const auto parsed = FromJson(ToJson({.key = text, .value = text}));
-    REQUIRE(parsed.ok());
-    CHECK(parsed->record.key == text);
-    CHECK(parsed->record.value == text);
+    const auto parsed = test::Must(FromJson(ToJson({.key = text, .value = text})));
+    CHECK(parsed.record.key == text);
+    CHECK(parsed.record.value == text);
   }
 }
 
@@ -111,30 +110,28 @@ TEST_CASE("null keys, values and headers and extreme timestamps round-trip throu
 }
 
 TEST_CASE("FromJson accepts header objects, numeric timestamps and omitted fields", "[text]") {
-  const auto full =
+  const auto full = test::Must(
       FromJson(R"({"key": "k", "value": null, "headers": {"a": "1", "b": null}, "partition": 4,)"
-               R"( "timestamp": 1700000000123})");
-  REQUIRE(full.ok());
-  CHECK(full->record.key == "k");
-  CHECK_FALSE(full->record.value.has_value());
-  CHECK(full->record.headers.view().Last("a") == "1");
-  CHECK(full->record.headers.view().size() == 2);
-  CHECK(full->partition == 4);
-  CHECK(absl::ToUnixMillis(full->record.timestamp) == 1700000000123);
-  const auto least = FromJson(R"({"value":""})");
-  REQUIRE(least.ok());
-  CHECK_FALSE(least->record.key.has_value());
-  CHECK(least->record.value == "");
-  CHECK(least->partition == kAnyPartition);
-  CHECK_FALSE(least->ToProducerRecord().timestamp.has_value());
+               R"( "timestamp": 1700000000123})"));
+  CHECK(full.record.key == "k");
+  CHECK_FALSE(full.record.value.has_value());
+  CHECK(full.record.headers.view().Last("a") == "1");
+  CHECK(full.record.headers.view().size() == 2);
+  CHECK(full.partition == 4);
+  CHECK(absl::ToUnixMillis(full.record.timestamp) == 1700000000123);
+  const auto least = test::Must(FromJson(R"({"value":""})"));
+  CHECK_FALSE(least.record.key.has_value());
+  CHECK(least.record.value == "");
+  CHECK(least.partition == kAnyPartition);
+  CHECK_FALSE(least.ToProducerRecord().timestamp.has_value());
 }
 
 TEST_CASE("FromJson keeps duplicate headers in both the object and the array form", "[text]") {
   for (const char* headers : {R"({"via":"a","via":"b"})", R"([["via","a"],["via","b"]])"}) {
-    const auto parsed = FromJson(R"({"value":"","headers":)" + std::string(headers) + "}");
-    REQUIRE(parsed.ok());
+    const auto parsed =
+        test::Must(FromJson(R"({"value":"","headers":)" + std::string(headers) + "}"));
     std::string found;
-    for (const Header& header : parsed->record.headers.view()) found += header.value.view();
+    for (const Header& header : parsed.record.headers.view()) found += header.value.view();
     CHECK(found == "ab");
   }
 }

@@ -159,8 +159,7 @@ TEST_CASE("if a backup contains a job's acceptance, it contains the records appe
   backups.Run(
       [&] {
         AppendBy(Route::kAppend, log, jobs);
-        ConsumerRecords polled;
-        REQUIRE(queue.Poll(absl::ZeroDuration(), &polled).ok());
+        const ConsumerRecords polled = test::MustPoll(queue);
         AppendBy(route, log, output);
         REQUIRE(queue.Accept(polled[0]).ok());
         if (checkpoints) REQUIRE(HandleAccess::State(log)->checkpointer()->Make().ok());
@@ -185,8 +184,7 @@ TEST_CASE("a backup includes the output of a job that is accepted while the aren
       *log.NewShareConsumer({.group = "workers", .topics = {"jobs"}, .max_poll_records = 1});
   const auto write_output = [&] { AppendBy(Route::kAppend, log, output); };
   const auto accept_job = [&] {
-    ConsumerRecords polled;
-    REQUIRE(queue.Poll(absl::ZeroDuration(), &polled).ok());
+    const ConsumerRecords polled = test::MustPoll(queue);
     REQUIRE(queue.Accept(polled[0]).ok());
   };
   // The output and the state of the queue are in different arena files, which a backup reads in the
@@ -219,8 +217,7 @@ TEST_CASE("a backup includes the output of a job that is accepted during a check
       *log.NewShareConsumer({.group = "workers", .topics = {"jobs"}, .max_poll_records = 1});
   for (int i = 0; i < 2; ++i) AppendBy(Route::kAppend, log, jobs);
   const auto run_job = [&] {
-    ConsumerRecords polled;
-    REQUIRE(queue.Poll(absl::ZeroDuration(), &polled).ok());
+    const ConsumerRecords polled = test::MustPoll(queue);
     AppendBy(Route::kAppend, log, output);
     REQUIRE(queue.Accept(polled[0]).ok());
   };

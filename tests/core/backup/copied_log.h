@@ -65,8 +65,7 @@ class CopiedLog {
   void AppendEverywhere() {
     for (const char* topic : {"disk", "process", "compacted"}) Append(topic, 1);
     WriteTogether();
-    ConsumerRecords jobs;
-    REQUIRE(queue_.Poll(absl::ZeroDuration(), &jobs).ok());
+    const ConsumerRecords jobs = MustPoll(queue_);
     REQUIRE(jobs.size() == 1);
     REQUIRE(queue_.Accept(jobs[0]).ok());
     acknowledged_.done = jobs[0].offset() + 1;
@@ -137,16 +136,14 @@ class CopiedLog {
     REQUIRE(found["a"] == found["b"]);
     REQUIRE(found["a"] == found["c"]);
     REQUIRE(log->CommittedOffsets("together")->at(0).offset == found["a"]);
-    const auto committed = log->CommittedOffsets("follows");
-    REQUIRE(committed.ok());
-    for (const TopicPartitionOffset& offset : *committed) {
+    const auto committed = Must(log->CommittedOffsets("follows"));
+    for (const TopicPartitionOffset& offset : committed) {
       INFO(offset.topic);
       REQUIRE(offset.offset <= found[offset.topic]);
       REQUIRE(offset.offset >= acknowledged.ends.at(offset.topic));
     }
     auto queue = log->NewShareConsumer({.group = "queue", .topics = {"process"}});
-    ConsumerRecords jobs;
-    REQUIRE(queue->Poll(absl::ZeroDuration(), &jobs).ok());
+    const ConsumerRecords jobs = MustPoll(*queue);
     REQUIRE((jobs.empty() || jobs[0].offset() >= acknowledged.done));
     // The backup accepts appends like any other log.
     REQUIRE(log->OpenTopic("disk")->Append({.value = "more"})->offset == found["disk"]);
@@ -193,15 +190,13 @@ class CopiedLog {
   // Verifies all records of the topic, and returns its end offset.
   static int64_t ReadToEnd(Log* log, const std::string& topic) {
     INFO(topic);
-    const auto marks = log->OpenTopic(topic)->GetWatermarks(0);
-    REQUIRE(marks.ok());
-    auto consumer = log->NewConsumer({.topics = {topic}});
-    REQUIRE(consumer.ok());
-    int64_t next = marks->log_start_offset;
+    const auto marks = Must(log->OpenTopic(topic)->GetWatermarks(0));
+    auto consumer = Must(log->NewConsumer({.topics = {topic}}));
+    int64_t next = marks.log_start_offset;
     bool are_right = true;
     ConsumerRecords records;
     do {
-      const absl::Status polled = consumer->Poll(absl::ZeroDuration(), &records);
+      const absl::Status polled = consumer.Poll(absl::ZeroDuration(), &records);
       INFO(polled.ToString());
       REQUIRE(polled.ok());
       for (const auto& record : records) {
@@ -212,7 +207,7 @@ class CopiedLog {
       }
     } while (!records.caught_up());
     REQUIRE(are_right);
-    REQUIRE(next == marks->high_watermark);
+    REQUIRE(next == marks.high_watermark);
     return next;
   }
 

@@ -324,8 +324,7 @@ TEST_CASE("a group's committed offset stays valid across repeated reopens and re
     {
       Log log = fixture.Open();
       Consumer consumer = *log.NewConsumer({.group = "g", .topics = {"t"}});
-      ConsumerRecords records;
-      REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
+      const ConsumerRecords records = MustPoll(consumer);
       CHECK(records[0].offset() == 1);
       // Outside its group, the epoch of an earlier restore needs a record that confirms it.
       Relay relay = {.position = log.CommittedOffsets("g")->at(0)};

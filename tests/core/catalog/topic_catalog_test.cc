@@ -7,6 +7,7 @@
 #include "format/file_names.h"
 #include "io/durable_file.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::internal {
 namespace {
@@ -32,8 +33,7 @@ TEST_CASE("a reloaded catalog contains the added topics", "[catalog]") {
   const Uuid log_id = Uuid::Generate(Random::System());
   TopicCatalog catalog(&disk.files, "log");
   REQUIRE(catalog.Create(log_id).ok());
-  const auto orders = Add(&catalog, "orders", 3);
-  REQUIRE(orders.ok());
+  const auto orders = test::Must(Add(&catalog, "orders", 3));
   REQUIRE(Add(&catalog, "carts").ok());
 
   TopicCatalog loaded(&disk.files, "log");
@@ -41,28 +41,26 @@ TEST_CASE("a reloaded catalog contains the added topics", "[catalog]") {
   CHECK(loaded.log_id() == log_id);
   REQUIRE(loaded.topics().size() == 2);
   const CatalogTopic found = loaded.topics().front();
-  CHECK(found.id == orders->id);
+  CHECK(found.id == orders.id);
   CHECK(found.name == "orders");
-  CHECK(found.uuid == orders->uuid);
+  CHECK(found.uuid == orders.uuid);
   CHECK(found.partitions == 3);
   CHECK(found.created_ms == 1234);
-  CHECK(loaded.topics().back().uuid != orders->uuid);
+  CHECK(loaded.topics().back().uuid != orders.uuid);
 }
 
 TEST_CASE("a topic id is never reused", "[catalog][rule:R13]") {
   Disk disk;
   TopicCatalog catalog(&disk.files, "log");
   REQUIRE(catalog.Create(Uuid::Generate(Random::System())).ok());
-  const auto first = Add(&catalog, "orders");
-  REQUIRE(first.ok());
-  REQUIRE(catalog.Remove(first->id).ok());
+  const auto first = test::Must(Add(&catalog, "orders"));
+  REQUIRE(catalog.Remove(first.id).ok());
   CHECK(catalog.topics().empty());
   TopicCatalog loaded(&disk.files, "log");
   REQUIRE(loaded.Load().ok());
-  const auto second = Add(&loaded, "orders");
-  REQUIRE(second.ok());
-  CHECK(second->id > first->id);
-  CHECK(second->uuid != first->uuid);
+  const auto second = test::Must(Add(&loaded, "orders"));
+  CHECK(second.id > first.id);
+  CHECK(second.uuid != first.uuid);
 }
 
 TEST_CASE("removing or altering a nonexistent topic id fails with kUnknownTopic", "[catalog]") {
@@ -79,16 +77,14 @@ TEST_CASE("the catalog stores an altered config with its new partition count", "
   Disk disk;
   TopicCatalog catalog(&disk.files, "log");
   REQUIRE(catalog.Create(Uuid::Generate(Random::System())).ok());
-  const auto topic = Add(&catalog, "orders");
-  REQUIRE(topic.ok());
+  const auto topic = test::Must(Add(&catalog, "orders"));
   TopicConfig config;
   config.partitions = 3;
   config.durability = Durability::kProcess;
   config.segment_bytes = 1 << 20;
-  const auto changed = catalog.Altered(topic->id, config);
-  REQUIRE(changed.ok());
-  REQUIRE(catalog.Put({*changed}).ok());
-  CHECK(*FromConfigPairs(changed->partitions, changed->configs) == config);
+  const auto changed = test::Must(catalog.Altered(topic.id, config));
+  REQUIRE(catalog.Put({changed}).ok());
+  CHECK(*FromConfigPairs(changed.partitions, changed.configs) == config);
   TopicCatalog loaded(&disk.files, "log");
   REQUIRE(loaded.Load().ok());
   const CatalogTopic found = loaded.topics().front();
@@ -106,15 +102,14 @@ TEST_CASE("a failed catalog change leaves the catalog unchanged", "[catalog]") {
   Disk disk;
   TopicCatalog catalog(&disk.files, "log");
   REQUIRE(catalog.Create(Uuid::Generate(Random::System())).ok());
-  const auto topic = Add(&catalog, "orders");
-  REQUIRE(topic.ok());
+  const auto topic = test::Must(Add(&catalog, "orders"));
   for (const std::string_view failing : {"OpenFile", "WriteAt", "SyncData", "Rename"}) {
     disk.files.Intercept([&](const FaultFileSystem::Call& call) {
       return call.name == failing ? MakeError(ErrorReason::kDiskFull, "full") : absl::OkStatus();
     });
     INFO(failing);
     CHECK(ReasonOf(Add(&catalog, "carts").status()) == ErrorReason::kDiskFull);
-    CHECK_FALSE(catalog.Remove(topic->id).ok());
+    CHECK_FALSE(catalog.Remove(topic.id).ok());
     CHECK(catalog.topics().size() == 1);
     disk.files.Heal();
     TopicCatalog loaded(&disk.files, "log");

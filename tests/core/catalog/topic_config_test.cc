@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "eventlog/errors.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::internal {
 namespace {
@@ -45,49 +46,47 @@ TopicConfig Compacted() {
 }
 
 TEST_CASE("empty TopicOptions produce the default config", "[catalog]") {
-  const auto config = ConfigFromOptions({});
-  REQUIRE(config.ok());
-  CHECK(*config == TopicConfig());
-  CHECK(config->partitions == 1);
-  CHECK(config->durability == Durability::kDisk);
-  CHECK(config->compression_type == CompressionType::kNone);
-  CHECK(config->segment_bytes == 67'108'864);
-  CHECK(config->batch_bytes == 65'536);
-  CHECK(config->segment_ms == 604'800'000);
-  CHECK(config->retention_ms == -1);
-  CHECK(config->retention_bytes == -1);
-  CHECK(config->linger_ms == 0);
-  CHECK(config->cleanup_policy == CleanupPolicy::kDelete);
-  CHECK_FALSE(config->key_index);
-  CHECK(config->delete_retention_ms == 86'400'000);
-  CHECK(config->min_compaction_lag_ms == 0);
-  CHECK(config->max_compaction_lag_ms == -1);
-  CHECK(config->min_cleanable_dirty_permille == 500);
+  const auto config = test::Must(ConfigFromOptions({}));
+  CHECK(config == TopicConfig());
+  CHECK(config.partitions == 1);
+  CHECK(config.durability == Durability::kDisk);
+  CHECK(config.compression_type == CompressionType::kNone);
+  CHECK(config.segment_bytes == 67'108'864);
+  CHECK(config.batch_bytes == 65'536);
+  CHECK(config.segment_ms == 604'800'000);
+  CHECK(config.retention_ms == -1);
+  CHECK(config.retention_bytes == -1);
+  CHECK(config.linger_ms == 0);
+  CHECK(config.cleanup_policy == CleanupPolicy::kDelete);
+  CHECK_FALSE(config.key_index);
+  CHECK(config.delete_retention_ms == 86'400'000);
+  CHECK(config.min_compaction_lag_ms == 0);
+  CHECK(config.max_compaction_lag_ms == -1);
+  CHECK(config.min_cleanable_dirty_permille == 500);
 }
 
 TEST_CASE("every field set in TopicOptions is copied to the config", "[catalog]") {
-  const auto config = ConfigFromOptions({.partitions = 7,
-                                         .durability = Durability::kProcess,
-                                         .compression_type = CompressionType::kLz4,
-                                         .retention = absl::Hours(24),
-                                         .retention_bytes = 5'000'000'000,
-                                         .segment_bytes = 1 << 20,
-                                         .batch_bytes = 2048,
-                                         .linger = absl::Milliseconds(20),
-                                         .configs = {{"segment.ms", "1234"}}});
-  REQUIRE(config.ok());
-  CHECK(*config == Unusual());
-  const auto compacted = ConfigFromOptions({.retention_bytes = 1 << 20,
-                                            .configs = {{"delete.retention.ms", "0"},
-                                                        {"min.compaction.lag.ms", "5"},
-                                                        {"max.compaction.lag.ms", "60000"},
-                                                        {"min.cleanable.dirty.ratio", "0.125"},
-                                                        {"retain.for.groups.bytes", "7"}},
-                                            .cleanup_policy = CleanupPolicy::kCompactAndDelete,
-                                            .key_index = true,
-                                            .retain_for_groups = {"sink", "relay", "sink"}});
-  REQUIRE(compacted.ok());
-  CHECK(*compacted == Compacted());
+  const auto config = test::Must(ConfigFromOptions({.partitions = 7,
+                                                    .durability = Durability::kProcess,
+                                                    .compression_type = CompressionType::kLz4,
+                                                    .retention = absl::Hours(24),
+                                                    .retention_bytes = 5'000'000'000,
+                                                    .segment_bytes = 1 << 20,
+                                                    .batch_bytes = 2048,
+                                                    .linger = absl::Milliseconds(20),
+                                                    .configs = {{"segment.ms", "1234"}}}));
+  CHECK(config == Unusual());
+  const auto compacted =
+      test::Must(ConfigFromOptions({.retention_bytes = 1 << 20,
+                                    .configs = {{"delete.retention.ms", "0"},
+                                                {"min.compaction.lag.ms", "5"},
+                                                {"max.compaction.lag.ms", "60000"},
+                                                {"min.cleanable.dirty.ratio", "0.125"},
+                                                {"retain.for.groups.bytes", "7"}},
+                                    .cleanup_policy = CleanupPolicy::kCompactAndDelete,
+                                    .key_index = true,
+                                    .retain_for_groups = {"sink", "relay", "sink"}}));
+  CHECK(compacted == Compacted());
 }
 
 TEST_CASE("one error lists all invalid topic options", "[catalog]") {
@@ -210,12 +209,11 @@ TEST_CASE("AlteredConfig changes only the fields that are set", "[catalog]") {
   expected.durability = Durability::kDisk;
   expected.retention_ms = -1;
   expected.segment_ms = 9;
-  const auto altered = AlteredConfig(Unusual(), {.partitions = 8,
-                                                 .durability = Durability::kDisk,
-                                                 .retention = absl::InfiniteDuration(),
-                                                 .configs = {{"segment_ms", "9"}}});
-  REQUIRE(altered.ok());
-  CHECK(*altered == expected);
+  const auto altered = test::Must(AlteredConfig(Unusual(), {.partitions = 8,
+                                                            .durability = Durability::kDisk,
+                                                            .retention = absl::InfiniteDuration(),
+                                                            .configs = {{"segment_ms", "9"}}}));
+  CHECK(altered == expected);
   CHECK(*AlteredConfig(Unusual(), {}) == Unusual());
   CHECK(*AlteredConfig(Unusual(), {.partitions = 7}) == Unusual());
 }
@@ -244,9 +242,8 @@ TEST_CASE("the error for reducing the partition count also lists the other inval
 
 TEST_CASE("a topic config round-trips through its text form", "[catalog]") {
   for (const TopicConfig& config : {TopicConfig(), Unusual(), Compacted()}) {
-    const auto read = FromConfigPairs(config.partitions, ToConfigPairs(config));
-    REQUIRE(read.ok());
-    CHECK(*read == config);
+    const auto read = test::Must(FromConfigPairs(config.partitions, ToConfigPairs(config)));
+    CHECK(read == config);
   }
 }
 
@@ -279,13 +276,12 @@ TEST_CASE("compaction configs are stored only if they differ from their defaults
 }
 
 TEST_CASE("a config that is not stored gets its default value", "[catalog]") {
-  const auto read = FromConfigPairs(3, {});
-  REQUIRE(read.ok());
-  CHECK(read->partitions == 3);
-  CHECK(read->segment_bytes == TopicConfig().segment_bytes);
-  CHECK(read->retention_ms == -1);
-  CHECK(read->retention_bytes == -1);
-  CHECK(read->linger_ms == 0);
+  const auto read = test::Must(FromConfigPairs(3, {}));
+  CHECK(read.partitions == 3);
+  CHECK(read.segment_bytes == TopicConfig().segment_bytes);
+  CHECK(read.retention_ms == -1);
+  CHECK(read.retention_bytes == -1);
+  CHECK(read.linger_ms == 0);
 }
 
 TEST_CASE("an unknown stored config key or enum value fails with kNewerFormat",
@@ -498,9 +494,8 @@ TEST_CASE("topic names that begin with two underscores are reserved", "[catalog]
 
 TEST_CASE("compression.type accepts Kafka's synonyms for none", "[catalog]") {
   for (const std::string text : {"none", "uncompressed", "producer"}) {
-    const auto config = ConfigFromOptions({.configs = {{"compression.type", text}}});
-    REQUIRE(config.ok());
-    CHECK(config->compression_type == CompressionType::kNone);
+    const auto config = test::Must(ConfigFromOptions({.configs = {{"compression.type", text}}}));
+    CHECK(config.compression_type == CompressionType::kNone);
   }
   CHECK_FALSE(ConfigFromOptions({.configs = {{"durability", "producer"}}}).ok());
 }

@@ -7,6 +7,7 @@
 #include "engine/engine.h"
 #include "eventlog/eventlog.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::internal {
 namespace {
@@ -36,12 +37,11 @@ struct OpenLog {
 TEST_CASE("positions of deleted topics are not committed", "[client]") {
   OpenLog opened;
   REQUIRE(opened.log.OpenTopic("gone").ok());
-  auto state = opened.Make({.group = "g", .topics = {"t", "gone"}});
-  REQUIRE(state.ok());
+  auto state = test::Must(opened.Make({.group = "g", .topics = {"t", "gone"}}));
   REQUIRE(opened.log.DeleteTopic("gone").ok());
-  CHECK((*state)->committer().CommitPositions().ok());
+  CHECK((state)->committer().CommitPositions().ok());
   CHECK(opened.log.CommittedOffsets("g")->size() == 3);
-  CHECK((*state)->committer().Committed()->size() == 3);
+  CHECK((state)->committer().Committed()->size() == 3);
 }
 
 TEST_CASE("auto_offset_reset applies when the committed offset is below the log start",
@@ -52,11 +52,11 @@ TEST_CASE("auto_offset_reset applies when the committed offset is below the log 
   opened.partition(0)->Adopt({{}, 3, 3}, opened.partition(0)->leader_epoch());
   opened.Append(2, 0);
   const auto committed = [&](AutoOffsetReset reset) -> absl::StatusOr<int64_t> {
-    auto state = opened.Make({.group = "g", .assignment = {{"t", 0}}, .auto_offset_reset = reset});
-    REQUIRE(state.ok());
-    EVENTLOG_ASSIGN_OR_RETURN(const auto listed, (*state)->ListOffsets(OffsetSpec::Committed()));
-    CHECK((*state)->SeekTo(listed).ok());
-    CHECK(*(*state)->starts().Position(*(*state)->Find({"t", 0})) == listed.front().offset);
+    auto state = test::Must(
+        opened.Make({.group = "g", .assignment = {{"t", 0}}, .auto_offset_reset = reset}));
+    EVENTLOG_ASSIGN_OR_RETURN(const auto listed, (state)->ListOffsets(OffsetSpec::Committed()));
+    CHECK((state)->SeekTo(listed).ok());
+    CHECK(*(state)->starts().Position(*(state)->Find({"t", 0})) == listed.front().offset);
     return listed.front().offset;
   };
   CHECK(*committed(AutoOffsetReset::kEarliest) == 3);
@@ -70,19 +70,18 @@ TEST_CASE("a commit stores the leader epoch in which the records were read, not 
           "[client]") {
   OpenLog opened;
   opened.Append(4, 0);
-  auto state = opened.Make({.group = "g", .assignment = {{"t", 0}}});
-  REQUIRE(state.ok());
+  auto state = test::Must(opened.Make({.group = "g", .assignment = {{"t", 0}}}));
   ConsumerRecords records;
-  REQUIRE((*state)->Poll(absl::ZeroDuration(), &records).ok());
+  REQUIRE((state)->Poll(absl::ZeroDuration(), &records).ok());
   const int32_t epoch = opened.partition(0)->leader_epoch();
   // Simulate a recovery that the consumer has not seen yet.
   opened.partition(0)->Adopt({{}, 2, 2}, epoch + 1);
   opened.Append(3, 0);
-  REQUIRE((*state)->committer().CommitPositions().ok());
-  const auto committed = (*state)->committer().Committed();
+  REQUIRE((state)->committer().CommitPositions().ok());
+  const auto committed = (state)->committer().Committed();
   REQUIRE(committed->size() == 1);
   CHECK(committed->front() == TopicPartitionOffset{"t", 0, 4, epoch, ""});
-  const absl::Status cut = (*state)->ListOffsets(OffsetSpec::Committed()).status();
+  const absl::Status cut = (state)->ListOffsets(OffsetSpec::Committed()).status();
   CHECK(ReasonOf(cut) == ErrorReason::kLogTruncated);
 }
 

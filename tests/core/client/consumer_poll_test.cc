@@ -7,6 +7,7 @@
 #include "eventlog/testing/manual_clock.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "support/catch.h"
+#include "support/polling.h"
 
 namespace eventlog {
 namespace {
@@ -38,8 +39,7 @@ TEST_CASE("Poll returns the records of each partition contiguously", "[client]")
     REQUIRE(topic->Append({.value = "v", .partition = i % 3}).ok());
   }
   auto consumer = log->NewConsumer({.topics = {"t"}});
-  ConsumerRecords records;
-  REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+  const ConsumerRecords records = test::MustPoll(*consumer);
   CHECK(records.size() == 30);
   CHECK(records.caught_up());
   CHECK(records.partitions().size() == 3);
@@ -52,8 +52,7 @@ TEST_CASE("a failed Poll clears the records of the previous Poll", "[client]") {
   auto topic = log->OpenTopic("t");
   REQUIRE(topic->Append({.value = "v"}).ok());
   auto consumer = log->NewConsumer({.topics = {"t"}});
-  ConsumerRecords records;
-  REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+  ConsumerRecords records = test::MustPoll(*consumer);
   REQUIRE(records.size() == 1);
   REQUIRE(log->DeleteTopic("t").ok());
   CHECK(ReasonOf(consumer->Poll(absl::ZeroDuration(), &records)) == ErrorReason::kUnknownTopic);

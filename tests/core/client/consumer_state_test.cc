@@ -13,6 +13,7 @@
 #include "eventlog/eventlog.h"
 #include "support/catch.h"
 #include "support/child_process.h"
+#include "support/must.h"
 
 namespace eventlog::internal {
 namespace {
@@ -88,23 +89,21 @@ TEST_CASE("the error for conflicting consumer options lists every conflict", "[c
 
 TEST_CASE("subscribing to a topic assigns all its partitions", "[client]") {
   OpenLog opened;
-  auto state = opened.Make({.topics = {"t"}});
-  REQUIRE(state.ok());
-  CHECK((*state)->Assignment() == std::vector<TopicPartition>{{"t", 0}, {"t", 1}, {"t", 2}});
-  CHECK((*state)->subscribed());
+  auto state = test::Must(opened.Make({.topics = {"t"}}));
+  CHECK((state)->Assignment() == std::vector<TopicPartition>{{"t", 0}, {"t", 1}, {"t", 2}});
+  CHECK((state)->subscribed());
 }
 
 TEST_CASE("a consumer leaves its group when its creation fails or it is closed", "[client]") {
   OpenLog opened;
   CHECK_FALSE(opened.Make({.group = "g", .topics = {"t", "none"}}).ok());
-  auto state = opened.Make({.group = "g", .topics = {"t"}});
-  REQUIRE(state.ok());
+  auto state = test::Must(opened.Make({.group = "g", .topics = {"t"}}));
   CHECK(ReasonOf(opened.Make({.group = "g", .topics = {"t"}}).status()) ==
         ErrorReason::kGroupActive);
-  CHECK((*state)->Close().ok());
-  CHECK((*state)->Close().ok());
-  CHECK((*state)->closed());
-  CHECK((*state)->Assignment().empty());
+  CHECK((state)->Close().ok());
+  CHECK((state)->Close().ok());
+  CHECK((state)->closed());
+  CHECK((state)->Assignment().empty());
   CHECK(opened.Make({.group = "g", .topics = {"t"}}).ok());
 }
 

@@ -8,6 +8,7 @@
 #include "eventlog/testing/memory_file_system.h"
 #include "support/catch.h"
 #include "support/compaction.h"
+#include "support/polling.h"
 
 namespace eventlog {
 namespace {
@@ -110,12 +111,8 @@ TEST_CASE("a consumer skips the offset gaps left by compaction", "[client]") {
   REQUIRE(compacted.end > 1000);
   const TopicPartition place = {"t", 0};
   Consumer consumer = *compacted.log.NewConsumer({.group = "g", .topics = {"t"}});
-  ConsumerRecords records;
   std::vector<int64_t> offsets;
-  do {
-    REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
-    for (const RecordView& record : records) offsets.push_back(record.offset());
-  } while (!records.caught_up());
+  test::Drain(consumer, [&](const RecordView& record) { offsets.push_back(record.offset()); });
   std::vector<int64_t> expected;
   for (int64_t i = 500; i < Compacted::kRecords; ++i) {
     if (i >= compacted.end || i % 100 == 0) expected.push_back(i);
@@ -127,8 +124,7 @@ TEST_CASE("a consumer skips the offset gaps left by compaction", "[client]") {
   REQUIRE(consumer.Commit().ok());
   REQUIRE(consumer.Seek(OffsetSpec::Committed()).ok());
   CHECK(consumer.Position(place).value() == 701);
-  REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
-  CHECK(records[0].offset() == 800);
+  CHECK(test::MustPoll(consumer)[0].offset() == 800);
   REQUIRE(consumer.Seek(OffsetSpec::ForTimestamp(absl::FromUnixMillis(701))).ok());
   CHECK(consumer.Position(place).value() == 800);
 }

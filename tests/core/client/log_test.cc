@@ -11,6 +11,7 @@
 #include "eventlog/testing/memory_file_system.h"
 #include "support/catch.h"
 #include "support/mappable_temp_dir.h"
+#include "support/must.h"
 
 namespace eventlog {
 namespace {
@@ -42,10 +43,9 @@ struct SlowDisk {
 TEST_CASE("appends fail once Close has started", "[client]") {
   const test::MappableTempDir temp;
   SlowDisk disk(FileSystem::Posix());
-  auto log = Log::Open({.directory = temp / "log", .file_system = &disk.files});
-  REQUIRE(log.ok());
-  const auto slow = log->OpenTopic("slow");
-  const auto quick = log->OpenTopic("quick", {.durability = Durability::kProcess});
+  auto log = test::Must(Log::Open({.directory = temp / "log", .file_system = &disk.files}));
+  const auto slow = log.OpenTopic("slow");
+  const auto quick = log.OpenTopic("quick", {.durability = Durability::kProcess});
   REQUIRE(quick->Append({.value = "0"}).ok());
   const auto partition = internal::HandleAccess::State(*quick)->partitions().front();
   const ProducerRecord record = {.value = "1"};
@@ -55,7 +55,7 @@ TEST_CASE("appends fail once Close has started", "[client]") {
   absl::Status appended;
   std::thread appender([&] { appended = slow->Append({.value = "v"}).status(); });
   disk.AwaitSync();
-  const absl::Status closed = log->Close(absl::Milliseconds(10));
+  const absl::Status closed = log.Close(absl::Milliseconds(10));
   const absl::Status late = quick->Append({.value = "late"}).status();
   disk.slow = false;
   appender.join();
@@ -63,38 +63,35 @@ TEST_CASE("appends fail once Close has started", "[client]") {
   CHECK(ReasonOf(closed) == ErrorReason::kTimedOut);
   CHECK(ReasonOf(late) == ErrorReason::kClosed);
   REQUIRE(partition->TryAppend({&record, 1}, &now) == 2);  // as if it had checked the gate earlier
-  CHECK(log->Close().ok());
+  CHECK(log.Close().ok());
   CHECK(partition->TryAppend({&record, 1}, &now) == -1);
-  auto again = Log::Open({.directory = temp / "log"});
-  REQUIRE(again.ok());
-  CHECK(again->OpenTopic("quick")->GetWatermarks(0)->high_watermark == 3);
+  auto again = test::Must(Log::Open({.directory = temp / "log"}));
+  CHECK(again.OpenTopic("quick")->GetWatermarks(0)->high_watermark == 3);
 }
 
 TEST_CASE("TryAppend fails on a closed memory log", "[client]") {
-  auto log = Log::Open({.memory = true});
-  REQUIRE(log.ok());
-  const auto topic = log->OpenTopic("t");
+  auto log = test::Must(Log::Open({.memory = true}));
+  const auto topic = log.OpenTopic("t");
   REQUIRE(topic->Append({.value = "0"}).ok());
   const auto partition = internal::HandleAccess::State(*topic)->partitions().front();
   const ProducerRecord record = {.value = "1"};
   internal::LogMoment now;
   REQUIRE(partition->TryAppend({&record, 1}, &now) == 1);
-  REQUIRE(log->Close().ok());
+  REQUIRE(log.Close().ok());
   CHECK(partition->TryAppend({&record, 1}, &now) == -1);
 }
 
 TEST_CASE("after Close times out, calls are rejected and a second Close completes", "[client]") {
   SlowDisk disk;
-  auto log = Log::Open({.directory = "log", .file_system = &disk.files});
-  REQUIRE(log.ok());
-  auto topic = log->OpenTopic("t");
+  auto log = test::Must(Log::Open({.directory = "log", .file_system = &disk.files}));
+  auto topic = log.OpenTopic("t");
   disk.slow = true;
   absl::Status appended;
   std::thread appender([&] { appended = topic->Append({.value = "v"}).status(); });
   disk.AwaitSync();
-  const absl::Status closed = log->Close(absl::Milliseconds(10));
+  const absl::Status closed = log.Close(absl::Milliseconds(10));
   const absl::Status late = topic->Append({.value = "late"}).status();
-  const absl::Status reopened = log->Reopen();
+  const absl::Status reopened = log.Reopen();
   disk.slow = false;
   appender.join();
   CHECK(absl::IsDeadlineExceeded(closed));
@@ -104,18 +101,16 @@ TEST_CASE("after Close times out, calls are rejected and a second Close complete
   CHECK(appended.ok());
   CHECK(ReasonOf(Log::Open({.directory = "log", .file_system = &disk.files}).status()) ==
         ErrorReason::kLocked);
-  CHECK(log->Close().ok());
-  auto again = Log::Open({.directory = "log", .file_system = &disk.files});
-  REQUIRE(again.ok());
-  CHECK(again->OpenTopic("t")->GetWatermarks(0)->high_watermark == 1);
+  CHECK(log.Close().ok());
+  auto again = test::Must(Log::Open({.directory = "log", .file_system = &disk.files}));
+  CHECK(again.OpenTopic("t")->GetWatermarks(0)->high_watermark == 1);
 }
 
 TEST_CASE("move-assigning to a Log closes the old log", "[client]") {
   MemoryFileSystem files;
-  auto log = Log::Open({.directory = "log", .file_system = &files});
-  REQUIRE(log.ok());
-  auto topic = log->OpenTopic("t");
-  *log = Log();
+  auto log = test::Must(Log::Open({.directory = "log", .file_system = &files}));
+  auto topic = log.OpenTopic("t");
+  log = Log();
   CHECK(ReasonOf(topic->Append({.value = "v"}).status()) == ErrorReason::kClosed);
   CHECK(Log::Open({.directory = "log", .file_system = &files}).ok());
 }
@@ -126,10 +121,9 @@ TEST_CASE("destroying a Log unlocks its directory while Topic and Consumer handl
   Topic topic;
   Consumer consumer;
   {
-    auto log = Log::Open({.directory = "log", .file_system = &files});
-    REQUIRE(log.ok());
-    topic = *log->OpenTopic("t");
-    consumer = *log->NewConsumer({.topics = {"t"}});
+    auto log = test::Must(Log::Open({.directory = "log", .file_system = &files}));
+    topic = *log.OpenTopic("t");
+    consumer = *log.NewConsumer({.topics = {"t"}});
   }
   CHECK(Log::Open({.directory = "log", .file_system = &files}).ok());
 }

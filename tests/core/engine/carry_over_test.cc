@@ -9,6 +9,7 @@
 #include "eventlog/testing/manual_clock.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "support/catch.h"
+#include "support/polling.h"
 
 namespace eventlog::internal {
 namespace {
@@ -19,9 +20,8 @@ constexpr int kHalfJournal = 140;
 
 struct CrowdedLog {
   CrowdedLog() {
-    auto opened = Log::Open(Options());
-    REQUIRE(opened.ok());
-    log = *std::move(opened);
+    auto opened = test::Must(Log::Open(Options()));
+    log = std::move(opened);
     topic = *log.OpenTopic("t", {.partitions = kPartitions, .durability = Durability::kDisk});
   }
   LogOptions Options() {
@@ -50,9 +50,8 @@ struct CrowdedLog {
   }
   int64_t JournalBytes() {
     int64_t bytes = 0;
-    const auto names = memory.List("log/journal");
-    REQUIRE(names.ok());
-    for (const std::string& name : *names) {
+    const auto names = test::Must(memory.List("log/journal"));
+    for (const std::string& name : names) {
       if (!name.ends_with(".journal")) continue;
       auto file = memory.OpenFile("log/journal/" + name, FileSystem::Open::kReadOnly);
       bytes += *(*file)->Size();
@@ -64,20 +63,14 @@ struct CrowdedLog {
     files.Heal();
     memory.CutPower();
     log = Log();
-    auto opened = Log::Open(Options());
-    INFO(opened.status());
-    REQUIRE(opened.ok());
-    log = *std::move(opened);
+    auto opened = test::Must(Log::Open(Options()));
+    log = std::move(opened);
     topic = *log.OpenTopic("t");
     std::vector<std::vector<std::string>> found(kPartitions);
     auto consumer = log.NewConsumer({.topics = {"t"}});
-    ConsumerRecords records;
-    do {
-      REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
-      for (const auto& record : records) {
-        found[static_cast<std::size_t>(record.partition())].emplace_back(record.value());
-      }
-    } while (!records.caught_up());
+    test::Drain(*consumer, [&](const RecordView& record) {
+      found[static_cast<std::size_t>(record.partition())].emplace_back(record.value());
+    });
     std::vector<std::vector<std::string>> expected(kPartitions);
     for (int i = 0; i < appended; ++i) {
       expected[static_cast<std::size_t>(Of(i))].push_back(ValueOf(i));
@@ -121,14 +114,13 @@ TEST_CASE("the journal shrinks back after a write burst, even if the topic is de
   const bool deleted = GENERATE(false, true);
   constexpr int32_t kMany = 60;
   REQUIRE(crowded.log.OpenTopic("burst", {.partitions = kMany}).ok());
-  auto producer = crowded.log.NewProducer();
-  REQUIRE(producer.ok());
+  auto producer = test::Must(crowded.log.NewProducer());
   const std::string value(200 << 10, 'v');
   auto burst = crowded.log.OpenTopic("burst");
   for (int32_t i = 0; i < kMany; ++i) {
-    REQUIRE(producer->Send(*burst, {.value = value, .partition = i}).ok());
+    REQUIRE(producer.Send(*burst, {.value = value, .partition = i}).ok());
   }
-  REQUIRE(producer->Flush().ok());
+  REQUIRE(producer.Flush().ok());
   CHECK(crowded.JournalBytes() > 8 << 20);
   if (deleted) REQUIRE(crowded.log.DeleteTopic("burst").ok());
   crowded.clock.Advance(absl::Minutes(1));

@@ -16,6 +16,7 @@
 #include "partition/segment_maintenance.h"
 #include "segment/segment.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::internal {
 namespace {
@@ -41,10 +42,8 @@ struct CompactedLog {
   void Open(bool in_memory = false) {
     LogOptions options = {.directory = "log", .clock = &clock, .file_system = &files};
     if (in_memory) options = {.memory = true, .clock = &clock};
-    auto opened = Log::Open(options);
-    INFO(opened.status());
-    REQUIRE(opened.ok());
-    log = *std::move(opened);
+    auto opened = test::Must(Log::Open(options));
+    log = std::move(opened);
   }
   void Reopen() {
     REQUIRE(log.Close().ok());
@@ -53,22 +52,19 @@ struct CompactedLog {
   }
   const std::shared_ptr<Partition>& partition() { return HandleAccess::State(topic)->partition(0); }
   CompactionReport Compact() {
-    const auto report = HandleAccess::State(topic)->engine()->compactor()->Compact(partition());
-    INFO(report.status());
-    REQUIRE(report.ok());
-    return *report;
+    const auto report =
+        test::Must(HandleAccess::State(topic)->engine()->compactor()->Compact(partition()));
+    return report;
   }
   // Appends a padded record, so that a segment holds about sixteen.
   void Append(const std::string& key, const std::string& value) {
     const std::string padded = value + std::string(4000, '.');
-    const auto appended = topic.Append({.key = key, .value = padded});
-    REQUIRE(appended.ok());
-    written[appended->offset] = {key, value};
+    const auto appended = test::Must(topic.Append({.key = key, .value = padded}));
+    written[appended.offset] = {key, value};
   }
   void Delete(const std::string& key) {
-    const auto appended = topic.Append({.key = key, .value = nullptr});
-    REQUIRE(appended.ok());
-    written[appended->offset] = {key, "(deleted)"};
+    const auto appended = test::Must(topic.Append({.key = key, .value = nullptr}));
+    written[appended.offset] = {key, "(deleted)"};
   }
   Records Read(int64_t from = 0) {
     Records records;

@@ -6,18 +6,17 @@
 #include "eventlog/testing/memory_file_system.h"
 #include "io/durable_file.h"
 #include "support/catch.h"
+#include "support/must.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::internal {
 namespace {
 
 void MakeLog(FileSystem* files, const std::string& directory) {
-  auto log = Log::Open({.directory = directory, .file_system = files});
-  REQUIRE(log.ok());
-  auto topic = log->OpenTopic("orders", {.partitions = 2});
-  REQUIRE(topic.ok());
-  REQUIRE(topic->Append({.value = "placed", .partition = 1}).ok());
-  REQUIRE(log->Close().ok());
+  auto log = test::Must(Log::Open({.directory = directory, .file_system = files}));
+  auto topic = test::Must(log.OpenTopic("orders", {.partitions = 2}));
+  REQUIRE(topic.Append({.value = "placed", .partition = 1}).ok());
+  REQUIRE(log.Close().ok());
 }
 
 TEST_CASE("DestroyLog removes the log and its directory", "[engine]") {
@@ -63,10 +62,9 @@ TEST_CASE("DestroyLog rejects a directory that is not a log and leaves it unchan
 
 TEST_CASE("DestroyLog fails while the log is open", "[engine]") {
   MemoryFileSystem files;
-  auto log = Log::Open({.directory = "log", .file_system = &files});
-  REQUIRE(log.ok());
+  auto log = test::Must(Log::Open({.directory = "log", .file_system = &files}));
   CHECK(ReasonOf(DestroyLog(&files, "log")) == ErrorReason::kLocked);
-  CHECK(log->OpenTopic("orders").ok());
+  CHECK(log.OpenTopic("orders").ok());
 }
 
 TEST_CASE("DestroyLog reports any failed file system call, and a retry finishes the removal",

@@ -11,6 +11,7 @@
 #include "format/file_names.h"
 #include "io/durable_file.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::internal {
 namespace {
@@ -133,9 +134,8 @@ TEST_CASE("each Open increases the leader epoch", "[engine][rule:R17]") {
   for (int round = 0; round < 3; ++round) {
     auto state = MakeState(&files);
     REQUIRE(state->Open().ok());
-    const auto topic = state->topic_manager()->OpenTopic("t", {});
-    REQUIRE(topic.ok());
-    const int32_t epoch = (*topic)->partitions().front()->leader_epoch();
+    const auto topic = test::Must(state->topic_manager()->OpenTopic("t", {}));
+    const int32_t epoch = (topic)->partitions().front()->leader_epoch();
     CHECK(epoch > last);
     last = epoch;
     REQUIRE(state->Close(absl::InfiniteDuration()).ok());
@@ -147,8 +147,7 @@ TEST_CASE("segments without a catalog and checkpoint are not mistaken for a new 
   {
     auto state = MakeState(&files);
     REQUIRE(state->Open().ok());
-    const auto topic = state->topic_manager()->OpenTopic("t", {});
-    REQUIRE(topic.ok());
+    const auto topic = test::Must(state->topic_manager()->OpenTopic("t", {}));
     REQUIRE(CreateDirectories(&files, PartitionDirectory("log", 1, 0)).ok());
     REQUIRE(state->Close(absl::InfiniteDuration()).ok());
   }

@@ -6,16 +6,16 @@
 #include "eventlog/testing/manual_clock.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::internal {
 namespace {
 
 struct ClockedLog {
   explicit ClockedLog(LogTuning tuning = {}) {
-    auto opened = Log::Open(
-        {.directory = "log", .clock = &clock, .file_system = &files, .tuning = std::move(tuning)});
-    REQUIRE(opened.ok());
-    log = *std::move(opened);
+    auto opened = test::Must(Log::Open(
+        {.directory = "log", .clock = &clock, .file_system = &files, .tuning = std::move(tuning)}));
+    log = std::move(opened);
     topic = *log.OpenTopic("t", {.partitions = 2});
   }
   int64_t BytesInSegments(std::size_t partition) {
@@ -89,10 +89,9 @@ TEST_CASE("recovery replays nothing after a checkpoint", "[engine][promise:journ
   REQUIRE(clocked.log.RunMaintenance().ok());
   clocked.memory.CutPower();
   CHECK_FALSE(clocked.log.Close().ok());
-  auto log = Log::Open({.directory = "log", .file_system = &clocked.memory});
-  REQUIRE(log.ok());
-  CHECK(log->recovery_report().records_replayed == 0);
-  auto topic = log->OpenTopic("t");
+  auto log = test::Must(Log::Open({.directory = "log", .file_system = &clocked.memory}));
+  CHECK(log.recovery_report().records_replayed == 0);
+  auto topic = log.OpenTopic("t");
   CHECK(topic->GetWatermarks(0)->high_watermark + topic->GetWatermarks(1)->high_watermark == 1);
 }
 
@@ -107,9 +106,8 @@ TEST_CASE("maintenance builds the key indexes of rolled segments", "[engine]") {
   }
   int segments = 0;
   int indexes = 0;
-  const auto names = clocked.memory.List("log/segments/2-0");
-  REQUIRE(names.ok());
-  for (const std::string& name : *names) {
+  const auto names = test::Must(clocked.memory.List("log/segments/2-0"));
+  for (const std::string& name : names) {
     segments += name.ends_with(".log") ? 1 : 0;
     indexes += name.ends_with(".keyindex") ? 1 : 0;
   }
@@ -121,20 +119,18 @@ TEST_CASE("the journal stays within its size limit without RunMaintenance",
           "[engine][promise:journal-bound]") {
   ManualClock clock;
   MemoryFileSystem memory;
-  auto log = Log::Open({.directory = "log",
-                        .max_write_bytes = 1 << 20,
-                        .clock = &clock,
-                        .file_system = &memory,
-                        .tuning = {.journal_bytes = 2 << 20}});
-  REQUIRE(log.ok());
-  auto topic = log->OpenTopic("t");
+  auto log = test::Must(Log::Open({.directory = "log",
+                                   .max_write_bytes = 1 << 20,
+                                   .clock = &clock,
+                                   .file_system = &memory,
+                                   .tuning = {.journal_bytes = 2 << 20}}));
+  auto topic = log.OpenTopic("t");
   for (int i = 0; i < 400; ++i) {
     REQUIRE(topic->Append({.value = std::string(50'000, 'x')}).ok());
   }
   int64_t journal = 0;
-  const auto names = memory.List("log/journal");
-  REQUIRE(names.ok());
-  for (const std::string& name : *names) {
+  const auto names = test::Must(memory.List("log/journal"));
+  for (const std::string& name : names) {
     auto file = memory.OpenFile("log/journal/" + name, FileSystem::Open::kReadOnly);
     if (name != "reserve") journal += *(*file)->Size();
   }
@@ -157,9 +153,8 @@ TEST_CASE("a checkpoint that fails on a full disk keeps the old one and the log 
   clocked.files.Heal();
   clocked.memory.CutPower();
   clocked.log = Log();
-  auto log = Log::Open({.directory = "log", .file_system = &clocked.memory});
-  REQUIRE(log.ok());
-  auto topic = log->OpenTopic("t");
+  auto log = test::Must(Log::Open({.directory = "log", .file_system = &clocked.memory}));
+  auto topic = log.OpenTopic("t");
   CHECK(topic->GetWatermarks(0)->high_watermark + topic->GetWatermarks(1)->high_watermark == 2);
 }
 
@@ -182,9 +177,8 @@ TEST_CASE("records appended during a checkpoint survive a power loss", "[engine]
   clocked.files.Heal();
   clocked.memory.CutPower();
   clocked.log = Log();
-  auto log = Log::Open({.directory = "log", .file_system = &clocked.memory});
-  REQUIRE(log.ok());
-  CHECK(log->OpenTopic("t")->GetWatermarks(0)->high_watermark == 2);
+  auto log = test::Must(Log::Open({.directory = "log", .file_system = &clocked.memory}));
+  CHECK(log.OpenTopic("t")->GetWatermarks(0)->high_watermark == 2);
 }
 
 TEST_CASE("journal files are kept until a checkpoint that covers them is durable", "[engine]") {
@@ -206,9 +200,8 @@ TEST_CASE("journal files are kept until a checkpoint that covers them is durable
   clocked.files.Heal();
   clocked.memory.CutPower();
   clocked.log = Log();
-  auto log = Log::Open({.directory = "log", .file_system = &clocked.memory});
-  REQUIRE(log.ok());
-  CHECK(log->OpenTopic("t")->GetWatermarks(0)->high_watermark == 24);
+  auto log = test::Must(Log::Open({.directory = "log", .file_system = &clocked.memory}));
+  CHECK(log.OpenTopic("t")->GetWatermarks(0)->high_watermark == 24);
 }
 
 TEST_CASE("an I/O error while replacing the checkpoint poisons the log", "[engine]") {

@@ -18,6 +18,7 @@
 #include "group/offset_store.h"
 #include "io/durable_file.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::internal {
 namespace {
@@ -34,10 +35,8 @@ struct Disk {
                       .tuning = tuning});
   }
   Log Open(RecoveryMode mode = RecoveryMode::kRefuse) {
-    auto log = TryOpen(mode);
-    INFO(log.status());
-    REQUIRE(log.ok());
-    return *std::move(log);
+    auto log = test::Must(TryOpen(mode));
+    return log;
   }
   void Checkpoint(Log* log) {
     clock.Advance(absl::Minutes(1));
@@ -51,9 +50,8 @@ struct Disk {
   std::string directory() { return "log/segments/" + memory.List("log/segments")->front(); }
   int64_t BytesOnDisk() {
     int64_t bytes = 0;
-    const auto names = memory.List(directory());
-    REQUIRE(names.ok());
-    for (const std::string& name : *names) {
+    const auto names = test::Must(memory.List(directory()));
+    for (const std::string& name : names) {
       auto file = memory.OpenFile(directory() + "/" + name, FileSystem::Open::kReadOnly);
       bytes += *(*file)->Size();
     }
@@ -75,9 +73,8 @@ void Commit(Log* log, const std::string& group, int64_t offset, int count = 1,
 }
 
 int64_t Committed(const Log& log, const std::string& group) {
-  const auto offsets = log.CommittedOffsets(group);
-  REQUIRE(offsets.ok());
-  return offsets->empty() ? -1 : offsets->front().offset;
+  const auto offsets = test::Must(log.CommittedOffsets(group));
+  return offsets.empty() ? -1 : offsets.front().offset;
 }
 
 // Returns how many times Open reads the segments of __consumer_offsets, with `commits` commits
@@ -138,16 +135,15 @@ TEST_CASE("the size of __consumer_offsets stays bounded", "[engine][promise:kept
 
 TEST_CASE("the size of __consumer_offsets stays bounded in a memory log", "[engine]") {
   ManualClock clock;
-  auto log = Log::Open({.memory = true, .clock = &clock});
-  REQUIRE(log.ok());
+  auto log = test::Must(Log::Open({.memory = true, .clock = &clock}));
   const std::string metadata(200, 'm');
   for (int round = 0; round < 4; ++round) {
-    for (int i = 0; i < 8; ++i) Commit(&*log, "g", 8 * round + i, 1000, metadata);
+    for (int i = 0; i < 8; ++i) Commit(&log, "g", 8 * round + i, 1000, metadata);
     clock.Advance(absl::Minutes(1));
-    REQUIRE(log->RunMaintenance().ok());
-    CHECK(log->DescribeTopic(kConsumerOffsetsTopic)->partitions.front().bytes < 3 << 20);
+    REQUIRE(log.RunMaintenance().ok());
+    CHECK(log.DescribeTopic(kConsumerOffsetsTopic)->partitions.front().bytes < 3 << 20);
   }
-  CHECK(Committed(*log, "g") == 31);
+  CHECK(Committed(log, "g") == 31);
 }
 
 TEST_CASE("offset commits concurrent with checkpoints survive a power loss", "[engine]") {
@@ -155,12 +151,11 @@ TEST_CASE("offset commits concurrent with checkpoints survive a power loss", "[e
   constexpr std::size_t kThreads = 4;
   std::array<int64_t, kThreads> acknowledged = {};
   {
-    auto log = Log::Open({.directory = "log",
-                          .background_thread = false,
-                          .file_system = &files,
-                          .tuning = {.batch_age = absl::Milliseconds(5),
-                                     .checkpoint_interval = absl::Milliseconds(10)}});
-    REQUIRE(log.ok());
+    auto log = test::Must(Log::Open({.directory = "log",
+                                     .background_thread = false,
+                                     .file_system = &files,
+                                     .tuning = {.batch_age = absl::Milliseconds(5),
+                                                .checkpoint_interval = absl::Milliseconds(10)}}));
     std::atomic<bool> cut{false};
     std::vector<std::thread> threads;
     for (std::size_t i = 0; i < kThreads; ++i) {
@@ -168,28 +163,26 @@ TEST_CASE("offset commits concurrent with checkpoints survive a power loss", "[e
         for (int64_t offset = 1; !cut; ++offset) {
           WriteBatch batch;
           batch.CommitOffsets({.group = "g" + std::to_string(i)}, {{"t", 0, offset}});
-          if (!log->Write(batch).ok()) break;
+          if (!log.Write(batch).ok()) break;
           if (!cut) acknowledged[i] = offset;
         }
       });
     }
     for (int i = 0; i < 15; ++i) {
       std::this_thread::sleep_for(std::chrono::milliseconds(10));
-      REQUIRE(log->RunMaintenance().ok());
+      REQUIRE(log.RunMaintenance().ok());
     }
     cut = true;
     files.CutPower();
     for (std::thread& thread : threads) thread.join();
-    static_cast<void>(log->Close());
+    static_cast<void>(log.Close());
   }
-  auto log = Log::Open({.directory = "log", .file_system = &files});
-  INFO(log.status());
-  REQUIRE(log.ok());
+  auto log = test::Must(Log::Open({.directory = "log", .file_system = &files}));
   const int64_t all = std::accumulate(acknowledged.begin(), acknowledged.end(), int64_t{0});
-  CHECK(log->recovery_report().records_replayed < all);  // checkpoints were made
+  CHECK(log.recovery_report().records_replayed < all);  // checkpoints were made
   for (std::size_t i = 0; i < kThreads; ++i) {
     CHECK(acknowledged[i] > 0);
-    CHECK(Committed(*log, "g" + std::to_string(i)) >= acknowledged[i]);
+    CHECK(Committed(log, "g" + std::to_string(i)) >= acknowledged[i]);
   }
 }
 
@@ -399,9 +392,8 @@ TEST_CASE("checkpointed offsets survive corruption of __consumer_offsets",
     for (int i = 0; i < 10; ++i) Commit(&log, "g", i, 1000);
     REQUIRE(log.Close().ok());
   }
-  const auto names = disk.memory.List(disk.directory());
-  REQUIRE(names.ok());
-  for (const std::string& name : *names) {
+  const auto names = test::Must(disk.memory.List(disk.directory()));
+  for (const std::string& name : names) {
     if (!ParseSegmentName(name).has_value()) continue;
     auto file = disk.memory.OpenFile(disk.directory() + "/" + name, FileSystem::Open::kExisting);
     REQUIRE((*file)->WriteAt(2000, {std::string_view("damage")}).ok());

@@ -12,6 +12,7 @@
 #include "io/zeros.h"
 #include "journal/journal.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::internal {
 namespace {
@@ -26,13 +27,12 @@ absl::StatusOr<Log> OpenLog(FileSystem* files, RecoveryMode mode = RecoveryMode:
 }
 
 void Flip(FileSystem* files, const std::string& path, int64_t at) {
-  auto file = files->OpenFile(path, FileSystem::Open::kExisting);
-  REQUIRE(file.ok());
+  auto file = test::Must(files->OpenFile(path, FileSystem::Open::kExisting));
   char byte = 0;
-  REQUIRE((*file)->ReadAt(at, absl::MakeSpan(&byte, 1)).ok());
+  REQUIRE((file)->ReadAt(at, absl::MakeSpan(&byte, 1)).ok());
   byte = static_cast<char>(byte ^ 0x40);
-  REQUIRE((*file)->WriteAt(at, {std::string_view(&byte, 1)}).ok());
-  REQUIRE((*file)->SyncData().ok());
+  REQUIRE((file)->WriteAt(at, {std::string_view(&byte, 1)}).ok());
+  REQUIRE((file)->SyncData().ok());
 }
 
 std::map<std::string, std::string> Contents(FileSystem* files, const std::string& directory) {
@@ -83,14 +83,13 @@ TEST_CASE("recovery can be interrupted at any file system call and rerun with th
     FaultFileSystem failing(&memory);
     const auto dead = [](const FaultFileSystem::Call&) { return absl::InternalError("dead"); };
     {
-      auto log = OpenLog(&failing);
-      REQUIRE(log.ok());
-      auto topic = log->OpenTopic("t", {.partitions = 2});
+      auto log = test::Must(OpenLog(&failing));
+      auto topic = log.OpenTopic("t", {.partitions = 2});
       for (int i = 0; i < 6; ++i) {
         REQUIRE(topic->Append({.value = std::to_string(i), .partition = i % 2}).ok());
       }
-      REQUIRE(log->OpenTopic("deleted")->Append({.value = std::string(300'000, 'x')}).ok());
-      REQUIRE(log->DeleteTopic("deleted").ok());
+      REQUIRE(log.OpenTopic("deleted")->Append({.value = std::string(300'000, 'x')}).ok());
+      REQUIRE(log.DeleteTopic("deleted").ok());
       failing.Intercept(dead);
       memory.CutPower();
     }
@@ -142,9 +141,8 @@ TEST_CASE("Open reports a journal that contains only zeros as corrupt",
     memory.CutPower();
   }
   const std::string path = JournalPath("log", ReadCheckpoint(&memory, "log")->journal_file);
-  auto journal = memory.OpenFile(path, FileSystem::Open::kExisting);
-  REQUIRE(journal.ok());
-  REQUIRE(WriteZeros(journal->get(), 0, (*journal)->Size().value()).ok());
+  auto journal = test::Must(memory.OpenFile(path, FileSystem::Open::kExisting));
+  REQUIRE(WriteZeros(journal.get(), 0, (journal)->Size().value()).ok());
   const absl::Status opened = OpenLog(&memory).status();
   CHECK(ReasonOf(opened) == ErrorReason::kCorruptData);
   CHECK(opened.message().find(path) != absl::string_view::npos);
@@ -162,27 +160,24 @@ TEST_CASE("corruption of durable records fails reads, and kTruncate repairs it",
   MemoryFileSystem files;
   std::string segment;
   {
-    auto log = OpenLog(&files);
-    REQUIRE(log.ok());
-    auto topic = log->OpenTopic("t", {.batch_bytes = 1024});
+    auto log = test::Must(OpenLog(&files));
+    auto topic = log.OpenTopic("t", {.batch_bytes = 1024});
     for (int i = 0; i < 40; ++i) {
       REQUIRE(topic->Append({.value = std::to_string(i) + std::string(200, '.')}).ok());
     }
-    REQUIRE(log->Close().ok());
+    REQUIRE(log.Close().ok());
   }
   const auto names = files.List("log/segments");
   REQUIRE(names->size() == 1);
   segment = SegmentPath("log/segments/" + names->front(), 0);
-  auto opened = files.OpenFile(segment, FileSystem::Open::kReadOnly);
-  REQUIRE(opened.ok());
-  const int64_t size = *(*opened)->Size();
+  auto opened = test::Must(files.OpenFile(segment, FileSystem::Open::kReadOnly));
+  const int64_t size = *(opened)->Size();
   Flip(&files, segment, size / 2);
 
   {
     // Open does not read the middle of the segment. A consumer that reaches it receives the error.
-    auto log = OpenLog(&files);
-    REQUIRE(log.ok());
-    auto consumer = log->NewConsumer({.topics = {"t"}});
+    auto log = test::Must(OpenLog(&files));
+    auto consumer = log.NewConsumer({.topics = {"t"}});
     ConsumerRecords records;
     absl::Status polled;
     int64_t seen = 0;
@@ -197,17 +192,16 @@ TEST_CASE("corruption of durable records fails reads, and kTruncate repairs it",
     CHECK(seen == *consumer->Position({"t", 0}));
     CHECK(seen > 0);
     CHECK(seen < 40);
-    REQUIRE(log->Close().ok());
+    REQUIRE(log.Close().ok());
   }
-  auto log = OpenLog(&files, RecoveryMode::kTruncate);
-  REQUIRE(log.ok());
-  const RecoveryReport report = log->recovery_report();
+  auto log = test::Must(OpenLog(&files, RecoveryMode::kTruncate));
+  const RecoveryReport report = log.recovery_report();
   INFO(report.text);
   CHECK_FALSE(report.clean);
   CHECK(report.bytes_cut > 0);
   REQUIRE(report.cut.size() == 1);
   CHECK(report.cut[0].topic == "t");
-  auto topic = log->OpenTopic("t");
+  auto topic = log.OpenTopic("t");
   CHECK(topic->GetWatermarks(0)->high_watermark == report.cut[0].offset);
   CHECK(report.cut[0].offset > 0);
   CHECK(report.cut[0].offset < 40);
@@ -218,10 +212,9 @@ TEST_CASE("corruption of durable records fails reads, and kTruncate repairs it",
 TEST_CASE("an Open that fails on missing data modifies no file", "[engine]") {
   MemoryFileSystem files;
   for (const bool killed : {false, true}) {
-    auto log = OpenLog(&files);
-    REQUIRE(log.ok());
+    auto log = test::Must(OpenLog(&files));
     for (const char* name : {"a", "b"}) {
-      auto topic = log->OpenTopic(name, {.batch_bytes = 1024});
+      auto topic = log.OpenTopic(name, {.batch_bytes = 1024});
       for (int i = 0; i < 10; ++i) REQUIRE(topic->Append({.value = std::string(300, 'v')}).ok());
     }
     if (!killed) continue;
@@ -233,11 +226,9 @@ TEST_CASE("an Open that fails on missing data modifies no file", "[engine]") {
     CHECK(ReasonOf(OpenLog(&left).status()) == ErrorReason::kDurableDataMissing);
     CHECK((Contents(&left, "log") == before));
     REQUIRE(ReplaceFile(&left, damaged, *ReadWholeFile(&files, damaged, 1 << 20)).ok());
-    auto healed = OpenLog(&left);
-    INFO(healed.status());
-    REQUIRE(healed.ok());
+    auto healed = test::Must(OpenLog(&left));
     for (const char* name : {"a", "b"}) {
-      CHECK(healed->DescribeTopic(name)->partitions[0].watermarks.high_watermark == 20);
+      CHECK(healed.DescribeTopic(name)->partitions[0].watermarks.high_watermark == 20);
     }
   }
 }
@@ -276,17 +267,16 @@ TEST_CASE("Open rejects a catalog that is older than the other files", "[engine]
   const bool closed = GENERATE(true, false);
   CAPTURE(more_partitions, closed);
   FaultFileSystem files(&memory);
-  auto log = OpenLog(&files);
-  REQUIRE(log.ok());
+  auto log = test::Must(OpenLog(&files));
   if (more_partitions) {
-    REQUIRE(log->AlterTopic("t", {.partitions = 2}).ok());
-    REQUIRE(log->OpenTopic("t")->Append({.value = "v", .partition = 1}).ok());
+    REQUIRE(log.AlterTopic("t", {.partitions = 2}).ok());
+    REQUIRE(log.OpenTopic("t")->Append({.value = "v", .partition = 1}).ok());
   } else {
-    REQUIRE(log->OpenTopic("u")->Append({.value = "v"}).ok());
+    REQUIRE(log.OpenTopic("u")->Append({.value = "v"}).ok());
   }
   // After a crash, only the journal references the new partition.
   if (!closed) files.Intercept([](const auto&) { return absl::InternalError("dead"); });
-  *log = Log();
+  log = Log();
   REQUIRE(ReplaceFile(&memory, CatalogPath("log"), catalog).ok());
   const absl::Status refused = OpenLog(&memory).status();
   CHECK(ReasonOf(refused) == ErrorReason::kCorruptData);
@@ -430,10 +420,9 @@ TEST_CASE("a repair on a full disk reports everything that it repaired", "[engin
     return full ? MakeError(ErrorReason::kDiskFull, "full") : absl::OkStatus();
   });
   const auto mode = GENERATE(RecoveryMode::kTruncate, RecoveryMode::kSkipDamaged);
-  auto log = OpenLog(&files, mode);
-  REQUIRE(log.ok());
-  CHECK(log->recovery_report().bytes_cut > 0);
-  CHECK(log->recovery_report().records_replayed > 0);
+  auto log = test::Must(OpenLog(&files, mode));
+  CHECK(log.recovery_report().bytes_cut > 0);
+  CHECK(log.recovery_report().records_replayed > 0);
 }
 
 // Records that are only in the journal need segment space, which releasing the reserve provides.
@@ -474,9 +463,8 @@ TEST_CASE("a log with unsealed journal records can be opened on a full disk",
 TEST_CASE("recovery needs two fsyncs for each partition that has no segment yet", "[engine]") {
   const auto syncs_with = [](int32_t partitions) {
     MemoryFileSystem files;
-    auto log = OpenLog(&files);
-    REQUIRE(log.ok());
-    const auto topic = log->OpenTopic("t", {.partitions = partitions});
+    auto log = test::Must(OpenLog(&files));
+    const auto topic = log.OpenTopic("t", {.partitions = partitions});
     for (int32_t i = 0; i < partitions; ++i) {
       REQUIRE(topic->Append({.value = "v", .partition = i}).ok());
     }

@@ -13,6 +13,7 @@
 #include "fmt/format.h"
 #include "partition/replica_copy.h"
 #include "support/catch.h"
+#include "support/polling.h"
 
 namespace eventlog::test {
 namespace {
@@ -68,11 +69,10 @@ struct Replica {
 };
 
 void AddRecords(Log* log, const std::string& name, int32_t partition, std::string* text) {
-  auto consumer = log->NewConsumer({.assignment = {{name, partition}}});
-  REQUIRE(consumer.ok());
+  auto consumer = Must(log->NewConsumer({.assignment = {{name, partition}}}));
   ConsumerRecords records;
   do {
-    REQUIRE(consumer->Poll({}, &records).ok());
+    REQUIRE(consumer.Poll({}, &records).ok());
     for (const RecordView& record : records) {
       *text += fmt::format("  {} {} {}={} {} headers\n", record.offset(),
                            absl::ToUnixMillis(record.timestamp()), record.key(), record.value(),
@@ -109,9 +109,8 @@ void ChangeSomething(Log* log, std::minstd_rand* random, int step) {
   const std::string name = fmt::format("t{}", dice(3));
   const std::string value =
       fmt::format("{} {}", step, std::string(static_cast<std::size_t>(dice(300)), 'x'));
-  auto topic = log->OpenTopic(
-      name, {.segment_bytes = 64 << 10, .cleanup_policy = CleanupPolicy::kCompactAndDelete});
-  REQUIRE(topic.ok());
+  auto topic = Must(log->OpenTopic(
+      name, {.segment_bytes = 64 << 10, .cleanup_policy = CleanupPolicy::kCompactAndDelete}));
   const int what = dice(20);
   if (what == 0) {
     REQUIRE(log->DeleteTopic(name).ok());
@@ -121,27 +120,24 @@ void ChangeSomething(Log* log, std::minstd_rand* random, int step) {
                             {.force = true})
                 .ok());
   } else if (what == 2) {
-    const int64_t end = topic->GetWatermarks(0)->high_watermark;
-    REQUIRE(topic->DeleteRecords(0, dice(static_cast<uint32_t>(end) + 1)).ok());
+    const int64_t end = topic.GetWatermarks(0)->high_watermark;
+    REQUIRE(topic.DeleteRecords(0, dice(static_cast<uint32_t>(end) + 1)).ok());
   } else if (what < 7) {
     WriteBatch batch;
-    batch.Append(*topic, {.key = "a", .value = value, .headers = {{"h", "1"}}});
-    batch.Append(*topic, {.key = "b", .value = value, .partition = 0});
+    batch.Append(topic, {.key = "a", .value = value, .headers = {{"h", "1"}}});
+    batch.Append(topic, {.key = "b", .value = value, .partition = 0});
     const TopicPartitionOffset committed = {name, 0, step};
     batch.CommitOffsets({.group = "g"}, {&committed, 1});
     REQUIRE(log->Write(batch).ok());
   } else if (what == 7) {
     auto jobs = log->OpenTopic("jobs");  // a queue notices deleted records only when polled
     REQUIRE(jobs->Append({.value = value}).ok());
-    auto worker = log->NewShareConsumer({.group = "workers", .topics = {"jobs"}});
-    REQUIRE(worker.ok());
-    ConsumerRecords records;
-    REQUIRE(worker->Poll({}, &records).ok());
-    for (const RecordView& record : records) REQUIRE(worker->Accept(record).ok());
+    auto worker = Must(log->NewShareConsumer({.group = "workers", .topics = {"jobs"}}));
+    const ConsumerRecords records = MustPoll(worker);
+    for (const RecordView& record : records) REQUIRE(worker.Accept(record).ok());
   } else {
     const auto timestamp = absl::FromUnixSeconds(dice(1000));
-    REQUIRE(
-        topic->Append({.key = value.substr(0, 2), .value = value, .timestamp = timestamp}).ok());
+    REQUIRE(topic.Append({.key = value.substr(0, 2), .value = value, .timestamp = timestamp}).ok());
   }
 }
 
@@ -171,23 +167,19 @@ TEST_CASE("a follower that applies the leader's changes has an identical log",
 
 // Copies the records that the follower lacks, one batch at a time.
 void Copy(Replica* leader, Replica* follower) {
-  const auto copy = leader->engine->copier().DescribeForCopy();
-  REQUIRE(copy.ok());
-  const auto missing = follower->engine->copier().BeginCopy(*copy);
-  INFO(missing.status());
-  REQUIRE(missing.ok());
-  for (const internal::MissingRecords& each : *missing) {
+  const auto copy = Must(leader->engine->copier().DescribeForCopy());
+  const auto missing = Must(follower->engine->copier().BeginCopy(copy));
+  for (const internal::MissingRecords& each : missing) {
     while (each.partition->high_watermark() < each.end_offset) {
       const auto piece =
-          leader->engine->copier().ReadForCopy(each.key, each.partition->high_watermark(), 1);
-      REQUIRE(piece.ok());
+          Must(leader->engine->copier().ReadForCopy(each.key, each.partition->high_watermark(), 1));
       const absl::Status appended =
-          internal::ReplicaCopy(each.partition.get()).AppendStored(piece->batches);
+          internal::ReplicaCopy(each.partition.get()).AppendStored(piece.batches);
       INFO(appended);
       REQUIRE(appended.ok());
     }
   }
-  REQUIRE(follower->engine->copier().FinishCopy(*copy).ok());
+  REQUIRE(follower->engine->copier().FinishCopy(copy).ok());
 }
 
 void CompactAll(Log* log) {
@@ -239,13 +231,11 @@ TEST_CASE("ReadForCopy returns as many whole batches as fit in max_bytes", "[eng
   for (int i = 0; i < 2000; ++i) REQUIRE(topic->Append(record).ok());
   REQUIRE(leader.log.Close().ok());
   leader.Open();
-  const auto copy = leader.engine->copier().DescribeForCopy();
-  REQUIRE(copy.ok());
-  const internal::PartitionKey key = {copy->catalog.topics.front().id, 0};
+  const auto copy = Must(leader.engine->copier().DescribeForCopy());
+  const internal::PartitionKey key = {copy.catalog.topics.front().id, 0};
   const auto size = [&](int64_t max_bytes) {
-    const auto piece = leader.engine->copier().ReadForCopy(key, 0, max_bytes);
-    REQUIRE(piece.ok());
-    return static_cast<int64_t>(piece->batches.size());
+    const auto piece = Must(leader.engine->copier().ReadForCopy(key, 0, max_bytes));
+    return static_cast<int64_t>(piece.batches.size());
   };
   constexpr int64_t kMaxBytes = 900'000;
   const int64_t several = size(kMaxBytes);
@@ -265,22 +255,21 @@ TEST_CASE("a follower rejects writes and applies only the leader's changes", "[e
   Replica follower(&none);
   follower.CatchUp(changes);
   const std::string before = Contents(&follower.log);
-  auto topic = follower.log.OpenTopic("t");
-  REQUIRE(topic.ok());
+  auto topic = Must(follower.log.OpenTopic("t"));
   const auto refused = [](const absl::Status& status) {
     INFO(status);
     CHECK(ReasonOf(status) == ErrorReason::kNotLeader);
   };
-  refused(topic->Append({.value = "2"}).status());
-  refused(topic->DeleteRecords(0, 1));
+  refused(topic.Append({.value = "2"}).status());
+  refused(topic.DeleteRecords(0, 1));
   refused(follower.log.OpenTopic("new").status());
   refused(follower.log.AlterTopic("t", {.partitions = 2}));
   refused(follower.log.DeleteTopic("t"));
   WriteBatch batch;
-  batch.Append(*topic, {.value = "2"});
+  batch.Append(topic, {.value = "2"});
   refused(follower.log.Write(batch));
   auto producer = follower.log.NewProducer();
-  refused(producer->Send(*topic, {.value = "2"}));
+  refused(producer->Send(topic, {.value = "2"}));
   CHECK(Contents(&follower.log) == before);
   REQUIRE(leader.log.OpenTopic("t")->Append({.value = "2"}).ok());
   follower.CatchUp(changes);
@@ -295,8 +284,7 @@ TEST_CASE("resetting or deleting a work queue is replicated", "[engine]") {
   for (int i = 0; i < 5; ++i) REQUIRE(jobs->Append({.value = "job"}).ok());
   {
     auto worker = leader.log.NewShareConsumer({.group = "g", .topics = {"jobs"}});
-    ConsumerRecords records;
-    REQUIRE(worker->Poll({}, &records).ok());
+    const ConsumerRecords records = MustPoll(*worker);
     for (const RecordView& record : records) REQUIRE(worker->Accept(record).ok());
   }
   REQUIRE(leader.log.AlterOffsets("g", {{"jobs", 0, 2}}).ok());

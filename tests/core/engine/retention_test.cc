@@ -26,13 +26,11 @@ struct Expiring {
   }
   void Open() {
     log = Log();
-    auto opened = Log::Open({.directory = "log", .clock = &clock, .file_system = &disk});
-    REQUIRE(opened.ok());
-    log = *std::move(opened);
-    auto made = log.OpenTopic(
-        "t", {.partitions = 4, .retention = absl::Hours(1), .segment_bytes = 64 << 10});
-    REQUIRE(made.ok());
-    topic = *std::move(made);
+    auto opened = Must(Log::Open({.directory = "log", .clock = &clock, .file_system = &disk}));
+    log = std::move(opened);
+    auto made = Must(log.OpenTopic(
+        "t", {.partitions = 4, .retention = absl::Hours(1), .segment_bytes = 64 << 10}));
+    topic = std::move(made);
   }
   void Expire() {
     clock.Advance(absl::Hours(2));
@@ -99,9 +97,9 @@ TEST_CASE("a corrupt segment header neither blocks retention nor makes it delete
   Expiring log;
   REQUIRE(log.log.Close().ok());
   for (const int64_t base_offset : {0, 6}) {
-    auto file = log.memory.OpenFile(log.SegmentFile(1, base_offset), FileSystem::Open::kExisting);
-    REQUIRE(file.ok());
-    REQUIRE((*file)->WriteAt(40, {"x"}).ok());
+    auto file =
+        Must(log.memory.OpenFile(log.SegmentFile(1, base_offset), FileSystem::Open::kExisting));
+    REQUIRE((file)->WriteAt(40, {"x"}).ok());
   }
   log.Open();
   log.clock.Advance(absl::Minutes(45));
@@ -119,10 +117,8 @@ TEST_CASE("background retention runs concurrently with appends and reads", "[eng
   auto log = Log::Open(options);
   REQUIRE(log.ok());
   auto topic =
-      log->OpenTopic("t", {.retention = absl::Milliseconds(50), .segment_bytes = 64 << 10});
-  REQUIRE(topic.ok());
-  auto consumer = log->NewConsumer({.topics = {"t"}});
-  REQUIRE(consumer.ok());
+      Must(log->OpenTopic("t", {.retention = absl::Milliseconds(50), .segment_bytes = 64 << 10}));
+  auto consumer = Must(log->NewConsumer({.topics = {"t"}}));
   std::atomic<bool> done{false};
   absl::Status read;
   int64_t last = -1;
@@ -130,7 +126,7 @@ TEST_CASE("background retention runs concurrently with appends and reads", "[eng
   std::thread reader([&] {
     ConsumerRecords records;
     while (!done && read.ok()) {
-      read = consumer->Poll(absl::Milliseconds(1), &records);
+      read = consumer.Poll(absl::Milliseconds(1), &records);
       for (const auto& record : records) {
         in_order = in_order && record.offset() > last;
         last = record.offset();
@@ -139,10 +135,10 @@ TEST_CASE("background retention runs concurrently with appends and reads", "[eng
   });
   absl::Status appended;
   for (int i = 0; i < 2000 && appended.ok(); ++i) {
-    appended = topic->Append({.value = std::string(2000, 'v')}).status();
+    appended = topic.Append({.value = std::string(2000, 'v')}).status();
   }
   const auto deleted = [&] {
-    const auto marks = topic->GetWatermarks(0);
+    const auto marks = topic.GetWatermarks(0);
     return marks->log_start_offset == marks->high_watermark;
   };
   const absl::Time deadline = absl::Now() + absl::Seconds(20);

@@ -15,6 +15,7 @@
 #include "eventlog/testing/memory_file_system.h"
 #include "partition/partition.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
@@ -121,10 +122,8 @@ TEST_CASE("a producer's rolled-back record does not block later appends",
   const std::string large(2 * internal::Partition::kBulkBytes, 'x');
   CHECK(internal::IsDiskFull(topic.Append({.value = large}).status()));
   fixture.files.Heal();
-  const auto appended = topic.Append({.value = "v"});
-  INFO(appended.status());
-  REQUIRE(appended.ok());
-  CHECK(appended->offset == 0);
+  const auto appended = Must(topic.Append({.value = "v"}));
+  CHECK(appended.offset == 0);
   CHECK(fixture.reported.empty());
   CHECK(fixture.log.UntilMaintenance() == absl::ZeroDuration());
   fixture.Run();

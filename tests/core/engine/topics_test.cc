@@ -17,15 +17,15 @@
 #include "group/offset_store.h"
 #include "support/catch.h"
 #include "support/mappable_temp_dir.h"
+#include "support/must.h"
 
 namespace eventlog::internal {
 namespace {
 
 Log OpenLog(FileSystem* files) {
-  auto log = Log::Open({.directory = "log", .background_thread = false, .file_system = files});
-  INFO(log.status());
-  REQUIRE(log.ok());
-  return *std::move(log);
+  auto log =
+      test::Must(Log::Open({.directory = "log", .background_thread = false, .file_system = files}));
+  return log;
 }
 
 TEST_CASE("a topic is durable when CreateTopic returns", "[engine]") {
@@ -133,9 +133,8 @@ TEST_CASE("AlterTopic applies to existing Topic handles", "[engine]") {
 
 std::vector<int64_t> EndOffsets(const Log& log) {
   std::vector<int64_t> ends;
-  const auto described = log.DescribeTopic("t");
-  REQUIRE(described.ok());
-  for (const auto& partition : described->partitions) {
+  const auto described = test::Must(log.DescribeTopic("t"));
+  for (const auto& partition : described.partitions) {
     ends.push_back(partition.watermarks.high_watermark);
   }
   return ends;
@@ -144,15 +143,14 @@ std::vector<int64_t> EndOffsets(const Log& log) {
 TEST_CASE("added partitions are visible through existing Topic handles", "[engine]") {
   MemoryFileSystem files;
   Log log = OpenLog(&files);
-  auto topic = log.CreateTopic("t", {.partitions = 2, .segment_bytes = 1 << 17});
-  REQUIRE(topic.ok());
-  CHECK_FALSE(topic->Append({.value = "v", .partition = 4}).ok());
+  auto topic = test::Must(log.CreateTopic("t", {.partitions = 2, .segment_bytes = 1 << 17}));
+  CHECK_FALSE(topic.Append({.value = "v", .partition = 4}).ok());
   REQUIRE(log.AlterTopic("t", {.partitions = 5}).ok());
-  CHECK(topic->partitions() == 5);
-  CHECK(topic->Append({.value = "v", .partition = 4}).ok());
+  CHECK(topic.partitions() == 5);
+  CHECK(topic.Append({.value = "v", .partition = 4}).ok());
   std::set<int32_t> by_key;
   for (int i = 0; i < 100; ++i) {
-    by_key.insert(topic->Append({.key = std::to_string(i), .value = "v"})->partition);
+    by_key.insert(topic.Append({.key = std::to_string(i), .value = "v"})->partition);
   }
   CHECK(by_key.size() == 5);
   CHECK(EndOffsets(log).size() == 5);
@@ -305,9 +303,8 @@ TEST_CASE("__consumer_offsets is not listed but can be described", "[engine]") {
   Log log = OpenLog(&files);
   REQUIRE(log.Write(WriteBatch().CommitOffsets({.group = "g"}, {{"x", 0, 1}})).ok());
   CHECK(log.ListTopics()->empty());
-  const auto described = log.DescribeTopic(kConsumerOffsetsTopic);
-  REQUIRE(described.ok());
-  CHECK(described->partitions.size() == 1);
+  const auto described = test::Must(log.DescribeTopic(kConsumerOffsetsTopic));
+  CHECK(described.partitions.size() == 1);
 }
 
 TEST_CASE("the first keyless record goes to a random partition", "[engine]") {
@@ -405,13 +402,11 @@ TEST_CASE("DescribeTopic reports why a topic with process durability cannot use 
     LogOptions options = {.background_thread = false};
     options.directory = maps ? directory / "log" : "log";
     if (!maps) options.file_system = &files;
-    auto log = Log::Open(options);
-    REQUIRE(log.ok());
-    const auto topic = log->OpenTopic("t", {.durability = Durability::kProcess});
-    REQUIRE(topic.ok());
-    CHECK(log->DescribeTopic("t")->no_arena.empty());  // no append has needed the arena yet
-    REQUIRE(topic->Append({.value = "v"}).ok());
-    CHECK(log->DescribeTopic("t")->no_arena.empty() == maps);
+    auto log = test::Must(Log::Open(options));
+    const auto topic = test::Must(log.OpenTopic("t", {.durability = Durability::kProcess}));
+    CHECK(log.DescribeTopic("t")->no_arena.empty());  // no append has needed the arena yet
+    REQUIRE(topic.Append({.value = "v"}).ok());
+    CHECK(log.DescribeTopic("t")->no_arena.empty() == maps);
   }
 }
 

@@ -7,16 +7,16 @@
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::internal {
 namespace {
 
 struct CountedLog {
   CountedLog() {
-    auto opened =
-        Log::Open({.directory = "log", .background_thread = false, .file_system = &files});
-    REQUIRE(opened.ok());
-    log = *std::move(opened);
+    auto opened = test::Must(
+        Log::Open({.directory = "log", .background_thread = false, .file_system = &files}));
+    log = std::move(opened);
     disk = *log.OpenTopic("disk", {.partitions = 3});
     process = *log.OpenTopic("process", {.durability = Durability::kProcess});
     // Create __consumer_offsets up front.
@@ -34,10 +34,9 @@ struct CountedLog {
     ConsumerOptions options;
     options.group = "c";
     options.topics = std::move(topics);
-    auto consumer = log.NewConsumer(options);
-    REQUIRE(consumer.ok());
+    auto consumer = test::Must(log.NewConsumer(options));
     files.ResetCounts();
-    REQUIRE(consumer->Commit().ok());
+    REQUIRE(consumer.Commit().ok());
     return files.Count("SyncData");
   }
   MemoryFileSystem memory;

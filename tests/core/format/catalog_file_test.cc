@@ -3,6 +3,7 @@
 #include "core/format/corruption.h"
 #include "core/format/fixtures.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -36,16 +37,14 @@ absl::Status WithBodyField(std::size_t offset, T value) {
 
 TEST_CASE("a catalog round-trips", "[format]") {
   for (const CatalogFile& catalog : {FixtureCatalog(), HandedOver()}) {
-    const auto decoded = DecodeCatalog(EncodeCatalog(catalog));
-    REQUIRE(decoded.ok());
-    CHECK((*decoded == catalog));
+    const auto decoded = test::Must(DecodeCatalog(EncodeCatalog(catalog)));
+    CHECK((decoded == catalog));
   }
 }
 
 TEST_CASE("an empty catalog round-trips", "[format]") {
-  const auto decoded = DecodeCatalog(EncodeCatalog(CatalogFile{}));
-  REQUIRE(decoded.ok());
-  CHECK((*decoded == CatalogFile{}));
+  const auto decoded = test::Must(DecodeCatalog(EncodeCatalog(CatalogFile{})));
+  CHECK((decoded == CatalogFile{}));
 }
 
 TEST_CASE("every bit flip and truncation of a catalog is detected", "[format]") {

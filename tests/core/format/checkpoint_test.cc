@@ -3,6 +3,7 @@
 #include "core/format/corruption.h"
 #include "core/format/fixtures.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -36,15 +37,13 @@ absl::Status WithOffsetField(std::size_t offset, T value) {
 }
 
 TEST_CASE("a checkpoint round-trips", "[format]") {
-  const auto decoded = DecodeCheckpoint(EncodeCheckpoint(FixtureCheckpoint()));
-  REQUIRE(decoded.ok());
-  CHECK((*decoded == FixtureCheckpoint()));
+  const auto decoded = test::Must(DecodeCheckpoint(EncodeCheckpoint(FixtureCheckpoint())));
+  CHECK((decoded == FixtureCheckpoint()));
 }
 
 TEST_CASE("a checkpoint without partitions round-trips", "[format]") {
-  const auto decoded = DecodeCheckpoint(EncodeCheckpoint(Checkpoint{}));
-  REQUIRE(decoded.ok());
-  CHECK((*decoded == Checkpoint{}));
+  const auto decoded = test::Must(DecodeCheckpoint(EncodeCheckpoint(Checkpoint{})));
+  CHECK((decoded == Checkpoint{}));
 }
 
 TEST_CASE("a checkpoint whose share groups were all deleted round-trips", "[format]") {

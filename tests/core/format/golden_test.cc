@@ -9,6 +9,7 @@
 #include "core/format/fixtures.h"
 #include "format/watermark_note.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -20,20 +21,18 @@ uint64_t Seed() { return FixtureIdentity().Seed(); }
 
 // Returns the records of a golden batch, and compares its header with `expected` where possible.
 std::string RecordsOf(const std::string& batch, const BatchHeader& expected) {
-  const auto header = DecodeBatchHeader(batch, Seed());
-  REQUIRE(header.ok());
-  BatchHeader comparable = *header;
-  comparable.attributes = static_cast<uint16_t>(header->attributes & ~kCompressionMask);
+  const auto header = test::Must(DecodeBatchHeader(batch, Seed()));
+  BatchHeader comparable = header;
+  comparable.attributes = static_cast<uint16_t>(header.attributes & ~kCompressionMask);
   comparable.body_bytes = 0;
   comparable.uncompressed_bytes = 0;
   comparable.body_hash = 0;
   CHECK((comparable == expected));
   const std::string_view body = std::string_view(batch).substr(kBatchHeaderBytes);
-  REQUIRE(VerifyBatchBody(*header, body, Seed()).ok());
+  REQUIRE(VerifyBatchBody(header, body, Seed()).ok());
   std::string buffer;
-  const auto records = RecordsSection(*header, body, &buffer);
-  REQUIRE(records.ok());
-  return std::string(*records);
+  const auto records = test::Must(RecordsSection(header, body, &buffer));
+  return std::string(records);
 }
 
 TEST_CASE("the golden plain batch stays readable", "[format]") {
@@ -47,18 +46,16 @@ TEST_CASE("the golden LZ4 batch stays readable", "[format]") {
   // Other LZ4 releases may compress the same contents differently.
   if (LZ4_versionNumber() == 10904) CHECK((golden == FixtureLz4Batch()));
   CHECK((RecordsOf(golden, FixtureLz4BatchHeader()) == FixtureLz4Records()));
-  const auto header = DecodeBatchHeader(golden, Seed());
-  REQUIRE(header.ok());
-  CHECK(CodecOf(header->attributes) == Codec::kLz4);
+  const auto header = test::Must(DecodeBatchHeader(golden, Seed()));
+  CHECK(CodecOf(header.attributes) == Codec::kLz4);
 }
 
 TEST_CASE("the golden segment header stays readable", "[format]") {
   const std::string encoded = EncodeSegmentHeader(FixtureSegmentHeader());
   const std::string golden = Golden("segment_header", encoded);
   CHECK((golden == encoded));
-  const auto decoded = DecodeSegmentHeader(golden);
-  REQUIRE(decoded.ok());
-  CHECK((*decoded == FixtureSegmentHeader()));
+  const auto decoded = test::Must(DecodeSegmentHeader(golden));
+  CHECK((decoded == FixtureSegmentHeader()));
 }
 
 // A segment as compaction leaves it: a batch with gaps in its offsets, and a producer's last batch,
@@ -89,32 +86,29 @@ TEST_CASE("the golden compacted segment stays readable", "[format]") {
   CHECK((golden == CompactedSegment()));
   REQUIRE(DecodeSegmentHeader(golden).ok());
   const std::string_view batches = std::string_view(golden).substr(kSegmentHeaderBytes);
-  const auto first = DecodeBatchHeader(batches, Seed());
-  REQUIRE(first.ok());
-  CHECK(first->next_offset() == 1021);
-  CHECK(first->delete_horizon_ms == 1'700'000'000'000);
-  std::string_view left = batches.substr(kBatchHeaderBytes, first->body_bytes);
+  const auto first = test::Must(DecodeBatchHeader(batches, Seed()));
+  CHECK(first.next_offset() == 1021);
+  CHECK(first.delete_horizon_ms == 1'700'000'000'000);
+  std::string_view left = batches.substr(kBatchHeaderBytes, first.body_bytes);
   for (const int32_t offset_delta : {3, 7}) {
     EncodedRecord record;
     REQUIRE(DecodeRecord(&left, &record).ok());
     CHECK(record.offset_delta == offset_delta);
   }
   CHECK(left.empty());
-  const auto second =
-      DecodeBatchHeader(batches.substr(static_cast<std::size_t>(first->batch_bytes())), Seed());
-  REQUIRE(second.ok());
-  CHECK((second->writer == WriterIdentity{9001, 2}));
-  CHECK(second->record_count == 0);
-  CHECK(second->next_offset() == 1026);
+  const auto second = test::Must(
+      DecodeBatchHeader(batches.substr(static_cast<std::size_t>(first.batch_bytes())), Seed()));
+  CHECK((second.writer == WriterIdentity{9001, 2}));
+  CHECK(second.record_count == 0);
+  CHECK(second.next_offset() == 1026);
 }
 
 TEST_CASE("the golden journal list stays readable", "[format]") {
   const std::string encoded = EncodeJournalList(FixtureJournalList());
   const std::string golden = Golden("journal_list", encoded);
   CHECK((golden == encoded));
-  const auto decoded = DecodeJournalList(golden);
-  REQUIRE(decoded.ok());
-  CHECK((*decoded == FixtureJournalList()));
+  const auto decoded = test::Must(DecodeJournalList(golden));
+  CHECK((decoded == FixtureJournalList()));
 }
 
 TEST_CASE("the golden indexes stay readable", "[format]") {
@@ -123,9 +117,8 @@ TEST_CASE("the golden indexes stay readable", "[format]") {
     const std::string encoded = EncodeIndexFile(index, format, Seed());
     const std::string golden = Golden(name, encoded);
     CHECK((golden == encoded));
-    const auto decoded = DecodeIndexFile(golden, format, Seed());
-    REQUIRE(decoded.ok());
-    CHECK((*decoded == index));
+    const auto decoded = test::Must(DecodeIndexFile(golden, format, Seed()));
+    CHECK((decoded == index));
   };
   check("offset_index", FixtureOffsetIndex(), kOffsetIndexFormat);
   check("time_index", FixtureTimeIndex(), kTimeIndexFormat);
@@ -134,9 +127,8 @@ TEST_CASE("the golden indexes stay readable", "[format]") {
 TEST_CASE("the golden key indexes stay readable", "[format]") {
   const std::string golden = Golden("key_index", FixtureKeyIndex(), 3);
   CHECK((golden == FixtureKeyIndex()));
-  const auto decoded = DecodeKeyIndexFile(golden, Seed());
-  REQUIRE(decoded.ok());
-  CHECK((decoded->entries == FixtureKeyEntries()));
+  const auto decoded = test::Must(DecodeKeyIndexFile(golden, Seed()));
+  CHECK((decoded.entries == FixtureKeyEntries()));
 
   const std::string large_pages = OldGolden("key_index", 2);
   CHECK(
@@ -145,33 +137,30 @@ TEST_CASE("the golden key indexes stay readable", "[format]") {
 
   const std::string old = OldGolden("key_index", 1);
   CHECK((old == EncodeOldKeyIndex(1, FixtureKeyIndexHeader(), FixtureKeyEntries(), Seed())));
-  const auto without_places = DecodeKeyIndexFile(old, Seed());
-  REQUIRE(without_places.ok());
+  const auto without_places = test::Must(DecodeKeyIndexFile(old, Seed()));
   std::vector<KeyEntry> expected = FixtureKeyEntries();
   for (KeyEntry& entry : expected) entry.place = {};
-  CHECK((without_places->entries == expected));
+  CHECK((without_places.entries == expected));
 }
 
 TEST_CASE("the golden key summary stays readable", "[format]") {
   const std::string golden = Golden("key_summary", FixtureKeySummary(Seed()));
   CHECK((golden == FixtureKeySummary(Seed())));
-  const auto header = DecodeKeySummaryHeader(golden, Seed());
-  REQUIRE(header.ok());
-  CHECK(header->file_bytes() == std::ssize(golden));
-  CHECK(CheckKeySummaryTable(*header, {11, 22}, Seed()).ok());
+  const auto header = test::Must(DecodeKeySummaryHeader(golden, Seed()));
+  CHECK(header.file_bytes() == std::ssize(golden));
+  CHECK(CheckKeySummaryTable(header, {11, 22}, Seed()).ok());
 }
 
 TEST_CASE("the golden journal group stays readable", "[format]") {
   const std::string golden = Golden("journal_group", FixtureGroup());
   CHECK((golden == FixtureGroup()));
-  const auto group = DecodeGroup(golden, kFixtureGeneration, FixtureLogId());
-  REQUIRE(group.ok());
-  CHECK(group->sequence == 345);
-  CHECK(group->synced_upto == 343);
-  REQUIRE(group->frames.size() == 2);
-  CHECK(group->frames[0].records == FixtureRecords());
-  CHECK(group->frames[1].first_offset == 1001);
-  CHECK((group->frames[1].writer == WriterIdentity{9001, 2}));
+  const auto group = test::Must(DecodeGroup(golden, kFixtureGeneration, FixtureLogId()));
+  CHECK(group.sequence == 345);
+  CHECK(group.synced_upto == 343);
+  REQUIRE(group.frames.size() == 2);
+  CHECK(group.frames[0].records == FixtureRecords());
+  CHECK(group.frames[1].first_offset == 1001);
+  CHECK((group.frames[1].writer == WriterIdentity{9001, 2}));
 }
 
 TEST_CASE("the golden journal group without frames stays readable", "[format]") {
@@ -179,10 +168,9 @@ TEST_CASE("the golden journal group without frames stays readable", "[format]") 
   const std::string encoded(builder.Finish(kFixtureGeneration, 345, 343, FixtureLogId()));
   const std::string golden = Golden("journal_mark", encoded);
   CHECK((golden == encoded));
-  const auto group = DecodeGroup(golden, kFixtureGeneration, FixtureLogId());
-  REQUIRE(group.ok());
-  CHECK(group->sequence == 345);
-  CHECK(group->frames.empty());
+  const auto group = test::Must(DecodeGroup(golden, kFixtureGeneration, FixtureLogId()));
+  CHECK(group.sequence == 345);
+  CHECK(group.frames.empty());
 }
 
 TEST_CASE("the golden watermark note stays readable", "[format]") {
@@ -192,11 +180,10 @@ TEST_CASE("the golden watermark note stays readable", "[format]") {
   const std::string encoded(builder.Finish(kFixtureGeneration, 345, 343, FixtureLogId()));
   const std::string golden = Golden("journal_note", encoded);
   CHECK((golden == encoded));
-  const auto group = DecodeGroup(golden, kFixtureGeneration, FixtureLogId());
-  REQUIRE(group.ok());
-  REQUIRE(group->frames.size() == 1);
-  CHECK(IsWatermarkNote(group->frames[0]));
-  CHECK((*DecodeWatermarkNote(group->frames[0]) == watermarks));
+  const auto group = test::Must(DecodeGroup(golden, kFixtureGeneration, FixtureLogId()));
+  REQUIRE(group.frames.size() == 1);
+  CHECK(IsWatermarkNote(group.frames[0]));
+  CHECK((*DecodeWatermarkNote(group.frames[0]) == watermarks));
 }
 
 TEST_CASE("the golden arena chunk stays readable", "[format]") {
@@ -217,9 +204,8 @@ TEST_CASE("the golden checkpoint stays readable", "[format]") {
   const std::string encoded = EncodeCheckpoint(FixtureCheckpoint7());
   const std::string golden = Golden("checkpoint", encoded, 7);
   CHECK((golden == encoded));
-  const auto decoded = DecodeCheckpoint(golden);
-  REQUIRE(decoded.ok());
-  CHECK((*decoded == FixtureCheckpoint7()));
+  const auto decoded = test::Must(DecodeCheckpoint(golden));
+  CHECK((decoded == FixtureCheckpoint7()));
 }
 
 TEST_CASE("the golden checkpoints of earlier releases stay readable", "[format]") {
@@ -242,9 +228,8 @@ TEST_CASE("the golden catalog stays readable", "[format]") {
     const std::string encoded = EncodeCatalog(catalog);
     const std::string golden = Golden("catalog", encoded, version);
     CHECK((golden == encoded));
-    const auto decoded = DecodeCatalog(golden);
-    REQUIRE(decoded.ok());
-    CHECK((*decoded == catalog));
+    const auto decoded = test::Must(DecodeCatalog(golden));
+    CHECK((decoded == catalog));
   }
   const ChangedCatalog changed;
   const std::string golden = Golden("catalog", changed.bytes, 3);
@@ -286,9 +271,8 @@ TEST_CASE("the golden state of a job that was lost with its worker stays readabl
   const std::vector<ShareRange> lost = {{7, 8, 2, -1'700'000'000'000}};
   const std::string golden = Golden("share_state_lost_job", EncodeShareRanges(lost));
   CHECK((golden == EncodeShareRanges(lost)));
-  const auto ranges = DecodeShareRanges(golden);
-  REQUIRE(ranges.ok());
-  CHECK((*ranges == lost));
+  const auto ranges = test::Must(DecodeShareRanges(golden));
+  CHECK((ranges == lost));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include "core/format/corruption.h"
 #include "core/format/fixtures.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -25,23 +26,20 @@ absl::Status DecodeWith(const HeaderFormat& format, IndexFile index) {
 
 TEST_CASE("the offset index and the time index round-trip", "[format]") {
   const std::string offsets = EncodeIndexFile(FixtureOffsetIndex(), kOffsetIndexFormat, kSeed);
-  const auto by_offset = DecodeIndexFile(offsets, kOffsetIndexFormat, kSeed);
-  REQUIRE(by_offset.ok());
-  CHECK((*by_offset == FixtureOffsetIndex()));
+  const auto by_offset = test::Must(DecodeIndexFile(offsets, kOffsetIndexFormat, kSeed));
+  CHECK((by_offset == FixtureOffsetIndex()));
   const std::string times = EncodeIndexFile(FixtureTimeIndex(), kTimeIndexFormat, kSeed);
-  const auto by_time = DecodeIndexFile(times, kTimeIndexFormat, kSeed);
-  REQUIRE(by_time.ok());
-  CHECK((*by_time == FixtureTimeIndex()));
+  const auto by_time = test::Must(DecodeIndexFile(times, kTimeIndexFormat, kSeed));
+  CHECK((by_time == FixtureTimeIndex()));
   CHECK(IsCorruption(DecodeIndexFile(times, kOffsetIndexFormat, kSeed).status()));
   CHECK(IsCorruption(DecodeIndexFile(times, kTimeIndexFormat, kSeed + 1).status()));
 }
 
 TEST_CASE("an index without entries round-trips", "[format]") {
   const IndexFile empty = {5, 56, {}};
-  const auto decoded =
-      DecodeIndexFile(EncodeIndexFile(empty, kTimeIndexFormat, kSeed), kTimeIndexFormat, kSeed);
-  REQUIRE(decoded.ok());
-  CHECK((*decoded == empty));
+  const auto decoded = test::Must(
+      DecodeIndexFile(EncodeIndexFile(empty, kTimeIndexFormat, kSeed), kTimeIndexFormat, kSeed));
+  CHECK((decoded == empty));
 }
 
 TEST_CASE("every bit flip and truncation of an index is detected", "[format]") {

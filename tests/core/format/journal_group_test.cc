@@ -3,6 +3,7 @@
 #include "core/format/corruption.h"
 #include "core/format/fixtures.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -25,21 +26,19 @@ std::string WithBodyField(std::string bytes, std::size_t offset, T value) {
 
 TEST_CASE("a journal group round-trips", "[format]") {
   const std::string group = FixtureGroup();
-  const auto size = GroupBytes(group, kFixtureGeneration, FixtureLogId());
-  REQUIRE(size.ok());
-  CHECK(*size == group.size());
+  const auto size = test::Must(GroupBytes(group, kFixtureGeneration, FixtureLogId()));
+  CHECK(size == group.size());
 
   const std::string padded = group + std::string(100, '\0');
-  const auto decoded = DecodeGroup(padded, kFixtureGeneration, FixtureLogId());
-  REQUIRE(decoded.ok());
-  CHECK(decoded->generation == kFixtureGeneration);
-  CHECK(decoded->sequence == 345);
-  CHECK(decoded->synced_upto == 343);
-  REQUIRE(decoded->frames.size() == 2);
+  const auto decoded = test::Must(DecodeGroup(padded, kFixtureGeneration, FixtureLogId()));
+  CHECK(decoded.generation == kFixtureGeneration);
+  CHECK(decoded.sequence == 345);
+  CHECK(decoded.synced_upto == 343);
+  REQUIRE(decoded.frames.size() == 2);
   const std::string records = FixtureRecords();
   const std::vector<JournalFrame> expected = FixtureFrames(records);
   for (std::size_t i = 0; i < 2; ++i) {
-    const JournalFrame& frame = decoded->frames[i];
+    const JournalFrame& frame = decoded.frames[i];
     CHECK(frame.topic_id == expected[i].topic_id);
     CHECK(frame.partition == expected[i].partition);
     CHECK(frame.batch_base_offset == expected[i].batch_base_offset);
@@ -73,9 +72,8 @@ TEST_CASE("a journal group without frames round-trips", "[format]") {
   builder.Mark();
   CHECK_FALSE(builder.empty());
   const std::string group(builder.Finish(kFixtureGeneration, 1, 0, FixtureLogId()));
-  const auto decoded = DecodeGroup(group, kFixtureGeneration, FixtureLogId());
-  REQUIRE(decoded.ok());
-  CHECK(decoded->frames.empty());
+  const auto decoded = test::Must(DecodeGroup(group, kFixtureGeneration, FixtureLogId()));
+  CHECK(decoded.frames.empty());
 }
 
 TEST_CASE("every bit flip and truncation of a journal group is detected", "[format][rule:R1]") {

@@ -4,6 +4,7 @@
 #include "core/format/fixtures.h"
 #include "format/compression.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -39,12 +40,10 @@ TEST_CASE("an uncompressed batch round-trips", "[format]") {
   CHECK(sealed.uncompressed_bytes == sealed.body_bytes);
   CHECK(sealed.last_offset() == 1001);
   CHECK(sealed.next_offset() == 1002);
-  const auto header = DecodeBatchHeader(batch, Seed());
-  REQUIRE(header.ok());
-  CHECK((*header == sealed));
-  const auto records = DecodeAll(batch);
-  REQUIRE(records.ok());
-  CHECK((*records == FixtureRecords()));
+  const auto header = test::Must(DecodeBatchHeader(batch, Seed()));
+  CHECK((header == sealed));
+  const auto records = test::Must(DecodeAll(batch));
+  CHECK((records == FixtureRecords()));
 }
 
 TEST_CASE("a compressed batch round-trips", "[format]") {
@@ -55,12 +54,10 @@ TEST_CASE("a compressed batch round-trips", "[format]") {
   CHECK(sealed.attributes == WithCodec(0x10, Codec::kLz4));
   CHECK(sealed.body_bytes < sealed.uncompressed_bytes);
   CHECK(sealed.uncompressed_bytes == FixtureLz4Records().size());
-  const auto header = DecodeBatchHeader(batch, Seed());
-  REQUIRE(header.ok());
-  CHECK((*header == sealed));
-  const auto records = DecodeAll(batch);
-  REQUIRE(records.ok());
-  CHECK((*records == FixtureLz4Records()));
+  const auto header = test::Must(DecodeBatchHeader(batch, Seed()));
+  CHECK((header == sealed));
+  const auto records = test::Must(DecodeAll(batch));
+  CHECK((records == FixtureLz4Records()));
 }
 
 TEST_CASE("a batch that compression does not shrink is stored uncompressed", "[format]") {
@@ -78,9 +75,8 @@ TEST_CASE("a batch emptied by compaction round-trips", "[format]") {
     sealed.last_offset_delta = 9;
     const std::string batch = SealedBytes(&sealed, "", type, Seed());
     CHECK(batch.size() == kBatchHeaderBytes);
-    const auto header = DecodeBatchHeader(batch, Seed());
-    REQUIRE(header.ok());
-    CHECK(header->next_offset() == 1010);
+    const auto header = test::Must(DecodeBatchHeader(batch, Seed()));
+    CHECK(header.next_offset() == 1010);
     CHECK(DecodeStatus(batch).ok());
   }
 }
@@ -104,10 +100,9 @@ TEST_CASE("a batch of another partition or topic is reported as corrupt", "[form
   for (const PartitionIdentity& other :
        {PartitionIdentity{identity.topic, 2}, PartitionIdentity{UuidFrom(9), 3}}) {
     CHECK(IsCorruption(DecodeBatchHeader(batch, other.Seed()).status()));
-    const auto header = DecodeBatchHeader(batch, Seed());
-    REQUIRE(header.ok());
+    const auto header = test::Must(DecodeBatchHeader(batch, Seed()));
     const std::string_view body = std::string_view(batch).substr(kBatchHeaderBytes);
-    CHECK(IsCorruption(VerifyBatchBody(*header, body, other.Seed())));
+    CHECK(IsCorruption(VerifyBatchBody(header, body, other.Seed())));
   }
 }
 
@@ -169,11 +164,10 @@ TEST_CASE("invalid producer ids and epochs in a batch are reported as corruption
 }
 
 TEST_CASE("a batch body with the wrong length is reported as corrupt", "[format]") {
-  const auto header = DecodeBatchHeader(FixtureBatch(), Seed());
-  REQUIRE(header.ok());
-  CHECK(VerifyBatchBody(*header, FixtureRecords(), Seed()).ok());
-  CHECK(IsCorruption(VerifyBatchBody(*header, FixtureRecords() + '\0', Seed())));
-  CHECK(IsCorruption(VerifyBatchBody(*header, "", Seed())));
+  const auto header = test::Must(DecodeBatchHeader(FixtureBatch(), Seed()));
+  CHECK(VerifyBatchBody(header, FixtureRecords(), Seed()).ok());
+  CHECK(IsCorruption(VerifyBatchBody(header, FixtureRecords() + '\0', Seed())));
+  CHECK(IsCorruption(VerifyBatchBody(header, "", Seed())));
 }
 
 TEST_CASE("a batch with an unregistered codec fails with Unimplemented", "[format]") {
@@ -197,14 +191,13 @@ TEST_CASE("a compressed body that expands beyond the batch size limit is corrupt
 }
 
 TEST_CASE("a compressed body that does not match uncompressed_bytes is corrupt", "[format]") {
-  const auto header = DecodeBatchHeader(FixtureLz4Batch(), Seed());
-  REQUIRE(header.ok());
+  const auto header = test::Must(DecodeBatchHeader(FixtureLz4Batch(), Seed()));
   const std::string blob = CompressLz4(FixtureLz4Records());
   std::string buffer;
-  REQUIRE(RecordsSection(*header, blob, &buffer).ok());
+  REQUIRE(RecordsSection(header, blob, &buffer).ok());
   for (const uint32_t stated :
-       {0u, header->uncompressed_bytes - 1, header->uncompressed_bytes + 1, UINT32_MAX}) {
-    BatchHeader wrong = *header;
+       {0u, header.uncompressed_bytes - 1, header.uncompressed_bytes + 1, UINT32_MAX}) {
+    BatchHeader wrong = header;
     wrong.uncompressed_bytes = stated;
     CHECK(IsCorruption(RecordsSection(wrong, blob, &buffer).status()));
   }

@@ -8,6 +8,7 @@
 #include "inspect/stored_file.h"
 #include "support/catch.h"
 #include "support/log_files.h"
+#include "support/must.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::inspect {
@@ -16,18 +17,17 @@ namespace {
 // Creates a closed log and returns its directory.
 std::string MakeLog(const test::TempDir& directory) {
   std::string path = directory / "log";
-  auto log = Log::Open({.directory = path});
-  REQUIRE(log.ok());
-  REQUIRE(log->OpenTopic("t")->Append({.value = "v"}).ok());
-  REQUIRE(log->Close().ok());
+  auto log = test::Must(Log::Open({.directory = path}));
+  REQUIRE(log.OpenTopic("t")->Append({.value = "v"}).ok());
+  REQUIRE(log.Close().ok());
   return path;
 }
 
 std::vector<Finding> DamageOf(const std::string& log) {
-  const auto checkpoint = ReadCheckpoint(FileSystem::Posix(), internal::CheckpointPath(log));
-  REQUIRE(checkpoint.ok());
+  const auto checkpoint =
+      test::Must(ReadCheckpoint(FileSystem::Posix(), internal::CheckpointPath(log)));
   VerifyReport report;
-  REQUIRE(VerifyJournal(FileSystem::Posix(), log, *checkpoint, &report).ok());
+  REQUIRE(VerifyJournal(FileSystem::Posix(), log, checkpoint, &report).ok());
   return report.damage;
 }
 
@@ -62,11 +62,10 @@ TEST_CASE("VerifyJournal reports a missing or corrupt journal file list", "[insp
 TEST_CASE("VerifyJournal reports a synced group that is missing from the journal", "[inspect]") {
   const test::TempDir directory;
   const std::string log = MakeLog(directory);
-  auto checkpoint = ReadCheckpoint(FileSystem::Posix(), internal::CheckpointPath(log));
-  REQUIRE(checkpoint.ok());
-  checkpoint->synced_upto = checkpoint->sequence + 1;  // Open wrote only the first one
+  auto checkpoint = test::Must(ReadCheckpoint(FileSystem::Posix(), internal::CheckpointPath(log)));
+  checkpoint.synced_upto = checkpoint.sequence + 1;  // Open wrote only the first one
   VerifyReport report;
-  REQUIRE(VerifyJournal(FileSystem::Posix(), log, *checkpoint, &report).ok());
+  REQUIRE(VerifyJournal(FileSystem::Posix(), log, checkpoint, &report).ok());
   REQUIRE(report.damage.size() == 1);
   CHECK(report.damage[0].what.find("was synced and is damaged or missing") != std::string::npos);
 }

@@ -2,6 +2,7 @@
 
 #include "eventlog/log.h"
 #include "support/catch.h"
+#include "support/must.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::inspect {
@@ -9,15 +10,12 @@ namespace {
 
 TEST_CASE("LogEnds returns the end offset and lag of existing partitions only", "[inspect]") {
   const test::TempDir directory;
-  auto log = Log::Open({.directory = directory / "log"});
-  REQUIRE(log.ok());
-  const auto topic = log->OpenTopic("t", {.partitions = 2});
-  REQUIRE(topic.ok());
-  for (int i = 0; i < 5; ++i) REQUIRE(topic->Append({.value = "v", .partition = 1}).ok());
-  REQUIRE(log->Close().ok());
-  const auto stored = StoredLog::Read(FileSystem::Posix(), directory / "log");
-  REQUIRE(stored.ok());
-  LogEnds ends(&*stored);
+  auto log = test::Must(Log::Open({.directory = directory / "log"}));
+  const auto topic = test::Must(log.OpenTopic("t", {.partitions = 2}));
+  for (int i = 0; i < 5; ++i) REQUIRE(topic.Append({.value = "v", .partition = 1}).ok());
+  REQUIRE(log.Close().ok());
+  const auto stored = test::Must(StoredLog::Read(FileSystem::Posix(), directory / "log"));
+  LogEnds ends(&stored);
   CHECK(ends.Find({"t", 0}).value() == 0);
   CHECK(ends.Find({"t", 1}).value() == 5);
   CHECK(ends.Find({"t", 1}).value() == 5);

@@ -29,9 +29,9 @@ TEST_CASE("a log that is being created or deleted is reported as missing, not as
     return absl::OkStatus();
   });
   {
-    auto log = Log::Open({.directory = path, .background_thread = false, .file_system = &files});
-    REQUIRE(log.ok());
-    REQUIRE(log->OpenTopic("t").ok());
+    auto log = test::Must(
+        Log::Open({.directory = path, .background_thread = false, .file_system = &files}));
+    REQUIRE(log.OpenTopic("t").ok());
   }
   CHECK(there > 0);
   CHECK(missing > 0);
@@ -75,18 +75,17 @@ TEST_CASE("LogMetadata::Refresh fails after the log is replaced by a backup or a
     std::filesystem::copy(path, directory / "copy", std::filesystem::copy_options::recursive);
   }
   log = write();
-  const auto metadata = LogMetadata::Open(FileSystem::Posix(), path);
-  REQUIRE(metadata.ok());
+  const auto metadata = test::Must(LogMetadata::Open(FileSystem::Posix(), path));
   REQUIRE(log.Close().ok());
   log = write();
-  CHECK((*metadata)->Refresh().ok());
+  CHECK((metadata)->Refresh().ok());
   REQUIRE(log.Close().ok());
 
   std::filesystem::rename(path, directory / "broken");
   std::filesystem::rename(directory / "copy", path);
   if (is_backup) test::TurnIntoLog(path);
   for (int look = 0; look < 2; ++look) {
-    const absl::Status refreshed = (*metadata)->Refresh();
+    const absl::Status refreshed = (metadata)->Refresh();
     INFO(refreshed);
     CHECK(ReasonOf(refreshed) == ErrorReason::kDirectoryNotFound);
     for (int i = 0; i < 5; ++i) REQUIRE(write().Close().ok());  // the copy overtakes the old log

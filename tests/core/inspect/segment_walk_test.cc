@@ -5,6 +5,7 @@
 #include "support/batch_factory.h"
 #include "support/catch.h"
 #include "support/log_files.h"
+#include "support/must.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::inspect {
@@ -25,21 +26,19 @@ struct Walked {
 Walked Walk(std::string_view bytes, const std::string& holder = "") {
   const test::TempDir directory;
   test::WriteFileText(directory / "segment", bytes);
-  auto file = FileSystem::Posix()->OpenFile(directory / "segment", FileSystem::Open::kReadOnly);
-  REQUIRE(file.ok());
-  auto walk = SegmentWalk::Open(*std::move(file), holder);
-  REQUIRE(walk.ok());
-  REQUIRE(walk->header().ok());
+  auto file =
+      test::Must(FileSystem::Posix()->OpenFile(directory / "segment", FileSystem::Open::kReadOnly));
+  auto walk = test::Must(SegmentWalk::Open(std::move(file), holder));
+  REQUIRE(walk.header().ok());
   Walked walked;
   int64_t position = internal::kSegmentHeaderBytes;
-  while (!walk->at_end()) {
-    auto part = walk->Next();
-    REQUIRE(part.ok());
-    CHECK(part->position == position);
-    position = part->end_position;
-    REQUIRE(part->records.ok());
-    walked.records += part->records->size();
-    walked.parts.push_back(*std::move(part));
+  while (!walk.at_end()) {
+    auto part = test::Must(walk.Next());
+    CHECK(part.position == position);
+    position = part.end_position;
+    REQUIRE(part.records.ok());
+    walked.records += part.records->size();
+    walked.parts.push_back(std::move(part));
   }
   return walked;
 }
@@ -82,12 +81,11 @@ TEST_CASE("SegmentWalk returns no parts if the segment header is corrupt", "[ins
   const test::TempDir directory;
   test::WriteFileText(directory / "segment", kHeader + kFirst);
   test::FlipByte(directory / "segment", 30);
-  auto file = FileSystem::Posix()->OpenFile(directory / "segment", FileSystem::Open::kReadOnly);
-  REQUIRE(file.ok());
-  const auto walk = SegmentWalk::Open(*std::move(file), "");
-  REQUIRE(walk.ok());
-  CHECK(absl::IsDataLoss(walk->header().status()));
-  CHECK(walk->at_end());
+  auto file =
+      test::Must(FileSystem::Posix()->OpenFile(directory / "segment", FileSystem::Open::kReadOnly));
+  const auto walk = test::Must(SegmentWalk::Open(std::move(file), ""));
+  CHECK(absl::IsDataLoss(walk.header().status()));
+  CHECK(walk.at_end());
 }
 
 TEST_CASE("SegmentWalk does not report an incomplete last batch of an open log as corrupt",

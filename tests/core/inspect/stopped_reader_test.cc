@@ -21,6 +21,7 @@
 #include "support/catch.h"
 #include "support/environment.h"
 #include "support/lab/simulated_disk.h"
+#include "support/must.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::inspect {
@@ -180,16 +181,14 @@ class Writer {
       if (topic == "process") options.durability = Durability::kProcess;
       if (topic == "compacted") options.cleanup_policy = CleanupPolicy::kCompact;
       if (topic == "aged") options.retention = absl::Hours(1);
-      auto made = log_.OpenTopic(topic, options);
-      REQUIRE(made.ok());
-      topics_[topic] = *std::move(made);
+      auto made = test::Must(log_.OpenTopic(topic, options));
+      topics_[topic] = std::move(made);
       const int64_t end = topics_[topic].GetWatermarks(0)->high_watermark;
       REQUIRE(end >= ends_[topic]);
       ends_[topic] = end;
     }
-    auto queue = log_.NewShareConsumer({.group = "queue", .topics = {"process"}});
-    REQUIRE(queue.ok());
-    queue_ = *std::move(queue);
+    auto queue = test::Must(log_.NewShareConsumer({.group = "queue", .topics = {"process"}}));
+    queue_ = std::move(queue);
   }
   void StartAgain() {
     Close();
@@ -296,12 +295,10 @@ TEST_CASE("StoredLog sees all previously acknowledged records despite concurrent
     const auto log = StoredLog::Read(place.reads(), place.directory());
     INFO(log.status().ToString());
     REQUIRE(log.ok());
-    const auto groups = log->ReadGroups();
-    REQUIRE(groups.ok());
-    REQUIRE(groups->at("group").at(0).offset >= committed);
-    const auto queues = log->ReadQueues();
-    REQUIRE(queues.ok());
-    const StoredLog::QueueState queue = queues->at("queue").at(0);
+    const auto groups = test::Must(log->ReadGroups());
+    REQUIRE(groups.at("group").at(0).offset >= committed);
+    const auto queues = test::Must(log->ReadQueues());
+    const StoredLog::QueueState queue = queues.at("queue").at(0);
     for (const std::string& topic : kTopics) {
       auto partition = log->OpenPartition(**log->FindTopic(topic), 0);
       INFO(topic << " " << partition.status().ToString());
@@ -321,27 +318,26 @@ TEST_CASE("a tailing read-only consumer sees each record once, in order, despite
   Place place(GENERATE(true, false));
   Writer writer(&place);
   ManualClock clock;
-  auto log = Log::Open({.directory = place.directory(),
-                        .open_mode = OpenMode::kReadOnly,
-                        .clock = &clock,
-                        .file_system = place.reads()});
-  REQUIRE(log.ok());
+  auto log = test::Must(Log::Open({.directory = place.directory(),
+                                   .open_mode = OpenMode::kReadOnly,
+                                   .clock = &clock,
+                                   .file_system = place.reads()}));
   std::map<std::string, std::pair<Consumer, int64_t>> followed;
   for (const std::string& topic : kTopics) {
     followed[topic] = {
-        *log->NewConsumer({.topics = {topic}, .auto_offset_reset = AutoOffsetReset::kEarliest}), 0};
+        *log.NewConsumer({.topics = {topic}, .auto_offset_reset = AutoOffsetReset::kEarliest}), 0};
   }
   ConsumerRecords records;
   const auto look = [&] {
     clock.Advance(ReaderSync::kWriterSyncTimeout);
-    REQUIRE(log->RunMaintenance().ok());
+    REQUIRE(log.RunMaintenance().ok());
     for (auto& [topic, each] : followed) {
       auto& [consumer, next] = each;
       do {
         const absl::Status polled = consumer.Poll(absl::ZeroDuration(), &records);
         INFO(topic << " " << polled.ToString());
         REQUIRE(polled.ok());
-        const int64_t start = log->OpenTopic(topic)->GetWatermarks(0)->log_start_offset;
+        const int64_t start = log.OpenTopic(topic)->GetWatermarks(0)->log_start_offset;
         for (const RecordView& record : records) {
           const int64_t offset = record.offset();
           const bool superseded = topic == "compacted" && offset - 1 + kKeys < writer.end(topic);
@@ -362,9 +358,9 @@ TEST_CASE("a tailing read-only consumer sees each record once, in order, despite
 
 // Creates a log whose only topic has a few records with this value.
 void MakeLog(Place* place, const char* value) {
-  auto log = Log::Open({.directory = place->directory(), .file_system = place->files()});
-  REQUIRE(log.ok());
-  const auto topic = log->OpenTopic("t");
+  auto log =
+      test::Must(Log::Open({.directory = place->directory(), .file_system = place->files()}));
+  const auto topic = log.OpenTopic("t");
   for (int i = 0; i < 5; ++i) REQUIRE(topic->Append({.value = value}).ok());
 }
 void DeleteLog(Place* place) {
@@ -376,9 +372,9 @@ void MakeOtherLog(Place* place) {
 }
 void MakeOtherTopic(Place* place) {
   {
-    auto log = Log::Open({.directory = place->directory(), .file_system = place->files()});
-    REQUIRE(log.ok());
-    REQUIRE(log->DeleteTopic("t").ok());
+    auto log =
+        test::Must(Log::Open({.directory = place->directory(), .file_system = place->files()}));
+    REQUIRE(log.DeleteTopic("t").ok());
   }
   MakeLog(place, "new");
 }

@@ -11,6 +11,7 @@
 #include "segment/list_segments.h"
 #include "support/catch.h"
 #include "support/log_files.h"
+#include "support/must.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::inspect {
@@ -27,9 +28,8 @@ TEST_CASE("ReadReplacedFile retries if the file changes during the read", "[insp
       test::WriteFileText(path, fmt::format("ne{}", reads));
     return absl::OkStatus();
   });
-  const auto bytes = ReadReplacedFile(&files, path);
-  REQUIRE(bytes.ok());
-  CHECK(*bytes == "ne3");
+  const auto bytes = test::Must(ReadReplacedFile(&files, path));
+  CHECK(bytes == "ne3");
   CHECK(reads == 4);
 }
 
@@ -40,9 +40,8 @@ TEST_CASE("ListSegments returns segments in offset order and omits replaced ones
         "7.log", "00000000000000000200.log", "00000000000000000100-00000000000000000200-2.log"}) {
     test::WriteFileText(directory / name, "");
   }
-  const auto segments = internal::ListSegments(FileSystem::Posix(), directory.path());
-  REQUIRE(segments.ok());
-  CHECK((*segments == std::vector<internal::SegmentName>{7, {100, 200, 2}, 200}));
+  const auto segments = test::Must(internal::ListSegments(FileSystem::Posix(), directory.path()));
+  CHECK((segments == std::vector<internal::SegmentName>{7, {100, 200, 2}, 200}));
   CHECK(internal::ListSegments(FileSystem::Posix(), directory / "none").value().empty());
 }
 
@@ -60,10 +59,9 @@ TEST_CASE("the error for a corrupt catalog or checkpoint starts with its path", 
 
 TEST_CASE("FindHolder identifies the process that has a log open", "[inspect]") {
   const test::TempDir directory;
-  auto log = Log::Open({.directory = directory / "log"});
-  REQUIRE(log.ok());
+  auto log = test::Must(Log::Open({.directory = directory / "log"}));
   CHECK(FindHolder(directory / "log") == fmt::format("process {}", getpid()));
-  REQUIRE(log->Close().ok());
+  REQUIRE(log.Close().ok());
   CHECK(FindHolder(directory / "log").empty());
   CHECK(FindHolder(directory / "none").empty());
 }

@@ -7,6 +7,7 @@
 #include "inspect/stored_log.h"
 #include "support/catch.h"
 #include "support/mappable_temp_dir.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 
@@ -20,14 +21,12 @@ inline std::string ValueOf(int64_t offset) {
 class StoredFixture {
  public:
   explicit StoredFixture(int64_t count) {
-    auto opened = Log::Open({.directory = path_});
-    REQUIRE(opened.ok());
-    log_ = *std::move(opened);
-    auto topic = log_.OpenTopic(
+    auto opened = Must(Log::Open({.directory = path_}));
+    log_ = std::move(opened);
+    auto topic = Must(log_.OpenTopic(
         "t",
-        {.durability = Durability::kProcess, .segment_bytes = 64 << 10, .batch_bytes = 4 << 10});
-    REQUIRE(topic.ok());
-    topic_ = *topic;
+        {.durability = Durability::kProcess, .segment_bytes = 64 << 10, .batch_bytes = 4 << 10}));
+    topic_ = topic;
     for (int64_t i = 0; i < count; ++i) {
       REQUIRE(topic_.Append({.value = ValueOf(i), .timestamp = absl::FromUnixMillis(10 * i)}).ok());
     }
@@ -39,13 +38,10 @@ class StoredFixture {
   void Close() { REQUIRE(log_.Close().ok()); }
 
   inspect::StoredPartition Open() const {
-    const auto stored = inspect::StoredLog::Read(FileSystem::Posix(), path_);
-    REQUIRE(stored.ok());
-    const auto topic = stored->FindTopic("t");
-    REQUIRE(topic.ok());
-    auto partition = stored->OpenPartition(**topic, 0);
-    REQUIRE(partition.ok());
-    return *std::move(partition);
+    const auto stored = Must(inspect::StoredLog::Read(FileSystem::Posix(), path_));
+    const auto topic = Must(stored.FindTopic("t"));
+    auto partition = Must(stored.OpenPartition(*topic, 0));
+    return partition;
   }
 
  private:

@@ -9,6 +9,7 @@
 #include "segment/list_segments.h"
 #include "support/catch.h"
 #include "support/log_files.h"
+#include "support/must.h"
 
 namespace eventlog::inspect {
 namespace {
@@ -24,33 +25,31 @@ TEST_CASE("StoredLog reports a missing directory, topic, partition or segment", 
         ErrorReason::kDirectoryNotFound);
   Fixture fixture(300);
   fixture.Close();
-  const auto stored = StoredLog::Read(FileSystem::Posix(), fixture.path());
-  REQUIRE(stored.ok());
-  CHECK(stored->Topics().size() == 1);
-  CHECK(reason(stored->FindTopic("u").status()) == ErrorReason::kUnknownTopic);
-  const internal::CatalogTopic* topic = stored->FindTopic("t").value();
-  CHECK(reason(stored->OpenPartition(*topic, 1).status()) == ErrorReason::kUnknownPartition);
-  CHECK(reason(stored->OpenPartition(*topic, -1).status()) == ErrorReason::kUnknownPartition);
+  const auto stored = test::Must(StoredLog::Read(FileSystem::Posix(), fixture.path()));
+  CHECK(stored.Topics().size() == 1);
+  CHECK(reason(stored.FindTopic("u").status()) == ErrorReason::kUnknownTopic);
+  const internal::CatalogTopic* topic = stored.FindTopic("t").value();
+  CHECK(reason(stored.OpenPartition(*topic, 1).status()) == ErrorReason::kUnknownPartition);
+  CHECK(reason(stored.OpenPartition(*topic, -1).status()) == ErrorReason::kUnknownPartition);
   const auto bases = internal::ListSegments(FileSystem::Posix(), fixture.partition_path());
   for (const internal::SegmentName& base : {bases->front(), bases->back()}) {
     const std::string path = internal::SegmentPath(fixture.partition_path(), base);
     const std::string bytes = test::ReadFileText(path);
     std::filesystem::remove(path);
-    CHECK(reason(stored->OpenPartition(*topic, 0).status()) == ErrorReason::kDurableDataMissing);
+    CHECK(reason(stored.OpenPartition(*topic, 0).status()) == ErrorReason::kDurableDataMissing);
     test::WriteFileText(path, bytes);
   }
-  CHECK(stored->OpenPartition(*topic, 0).ok());
+  CHECK(stored.OpenPartition(*topic, 0).ok());
 }
 
 TEST_CASE("OpenPartition fails with kUnknownTopic if the topic was deleted after the log was read",
           "[inspect]") {
   Fixture fixture(300);
-  const auto stored = StoredLog::Read(FileSystem::Posix(), fixture.path());
-  REQUIRE(stored.ok());
-  const internal::CatalogTopic* topic = stored->FindTopic("t").value();
+  const auto stored = test::Must(StoredLog::Read(FileSystem::Posix(), fixture.path()));
+  const internal::CatalogTopic* topic = stored.FindTopic("t").value();
   REQUIRE(fixture.log().DeleteTopic("t").ok());
   fixture.Close();
-  CHECK(ReasonOf(stored->OpenPartition(*topic, 0).status()) == ErrorReason::kUnknownTopic);
+  CHECK(ReasonOf(stored.OpenPartition(*topic, 0).status()) == ErrorReason::kUnknownTopic);
 }
 
 TEST_CASE("ReadGroups returns the same committed offsets as the open log", "[inspect]") {
@@ -64,11 +63,9 @@ TEST_CASE("ReadGroups returns the same committed offsets as the open log", "[ins
   REQUIRE(fixture.log().DeleteGroup("b").ok());
   const auto expected = fixture.log().CommittedOffsets("a");
   fixture.Close();
-  const auto stored = StoredLog::Read(FileSystem::Posix(), fixture.path());
-  REQUIRE(stored.ok());
-  const auto groups = stored->ReadGroups();
-  REQUIRE(groups.ok());
-  CHECK(*groups == StoredLog::Groups{{"a", expected.value()}});
+  const auto stored = test::Must(StoredLog::Read(FileSystem::Posix(), fixture.path()));
+  const auto groups = test::Must(stored.ReadGroups());
+  CHECK(groups == StoredLog::Groups{{"a", expected.value()}});
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "support/catch.h"
 #include "support/compaction.h"
 #include "support/log_files.h"
+#include "support/must.h"
 
 namespace eventlog::inspect {
 namespace {
@@ -21,19 +22,18 @@ using Fixture = test::StoredFixture;
 int64_t CountFrom(StoredPartition* partition, int64_t offset) {
   int64_t count = 0;
   for (;;) {
-    const auto read = partition->Read(offset);
-    REQUIRE(read.ok());
-    if (read->records.empty()) {
-      REQUIRE(read->next_offset == offset);
+    const auto read = test::Must(partition->Read(offset));
+    if (read.records.empty()) {
+      REQUIRE(read.next_offset == offset);
       return count;
     }
-    for (const StoredRecord& record : read->records) {
+    for (const StoredRecord& record : read.records) {
       REQUIRE(record.offset == offset++);
       REQUIRE(record.timestamp_ms == 10 * record.offset);
       REQUIRE(record.value.view() == test::ValueOf(record.offset));
       ++count;
     }
-    REQUIRE(read->next_offset == offset);
+    REQUIRE(read.next_offset == offset);
   }
 }
 
@@ -67,10 +67,9 @@ TEST_CASE("StoredPartition reads all records of an open log without taking its l
 std::string ReadOn(StoredPartition* partition, int64_t* next) {
   std::string values;
   while (*next < partition->end_offset()) {
-    const auto read = partition->Read(*next);
-    REQUIRE(read.ok());
-    for (const StoredRecord& record : read->records) values += record.value.view();
-    *next = read->next_offset;
+    const auto read = test::Must(partition->Read(*next));
+    for (const StoredRecord& record : read.records) values += record.value.view();
+    *next = read.next_offset;
   }
   return values;
 }
@@ -84,12 +83,10 @@ TEST_CASE("a reader of records lost in a power loss gets kLogTruncated with the 
   for (const char* const value : {"a", "b"}) REQUIRE(topic->Append({.value = value}).ok());
   REQUIRE(topic->DeleteRecords(0, 1).ok());  // makes a checkpoint
   for (const char* const value : {"c", "d", "e"}) REQUIRE(topic->Append({.value = value}).ok());
-  auto reader = StoredLog::Read(&disk, "log");
-  REQUIRE(reader.ok());
-  auto partition = reader->OpenPartition(*reader->FindTopic("t").value(), 0);
-  REQUIRE(partition.ok());
-  int64_t next = partition->log_start_offset();
-  CHECK(ReadOn(&*partition, &next) == "bcde");
+  auto reader = test::Must(StoredLog::Read(&disk, "log"));
+  auto partition = test::Must(reader.OpenPartition(*reader.FindTopic("t").value(), 0));
+  int64_t next = partition.log_start_offset();
+  CHECK(ReadOn(&partition, &next) == "bcde");
 
   disk.CutPower();
   log = Log::Open(options);
@@ -97,14 +94,14 @@ TEST_CASE("a reader of records lost in a power loss gets kLogTruncated with the 
   topic = log->OpenTopic("t");
   for (const char* const value : {"f", "g", "h", "i"})
     REQUIRE(topic->Append({.value = value}).ok());
-  REQUIRE(reader->Refresh().ok());
-  const absl::Status told = partition->Refresh();
+  REQUIRE(reader.Refresh().ok());
+  const absl::Status told = partition.Refresh();
   CHECK(ReasonOf(told) == ErrorReason::kLogTruncated);
   REQUIRE(ActualOffset(told) == 2);
   next = 2;
-  CHECK(ReadOn(&*partition, &next) == "fghi");
-  REQUIRE(reader->Refresh().ok());
-  CHECK(partition->Refresh().ok());
+  CHECK(ReadOn(&partition, &next) == "fghi");
+  REQUIRE(reader.Refresh().ok());
+  CHECK(partition.Refresh().ok());
 }
 
 TEST_CASE("StoredPartition and recovery both stop at a corrupt batch after the checkpoint",
@@ -115,17 +112,14 @@ TEST_CASE("StoredPartition and recovery both stop at a corrupt batch after the c
   const auto bases = internal::ListSegments(FileSystem::Posix(), copy + "/segments/1-0");
   REQUIRE(bases->size() > 3);
   test::FlipByte(internal::SegmentPath(copy + "/segments/1-0", (*bases)[1]), 30'000);
-  const auto stored = StoredLog::Read(FileSystem::Posix(), copy);
-  REQUIRE(stored.ok());
-  auto partition = stored->OpenPartition(*stored->FindTopic("t").value(), 0);
-  REQUIRE(partition.ok());
-  const int64_t end = partition->end_offset();
+  const auto stored = test::Must(StoredLog::Read(FileSystem::Posix(), copy));
+  auto partition = test::Must(stored.OpenPartition(*stored.FindTopic("t").value(), 0));
+  const int64_t end = partition.end_offset();
   CHECK(end > (*bases)[1].base_offset);
   CHECK(end < (*bases)[2].base_offset);
-  CHECK(CountFrom(&*partition, 0) == end);
-  auto recovered = Log::Open({.directory = copy});
-  REQUIRE(recovered.ok());
-  CHECK(recovered->OpenTopic("t")->GetWatermarks(0)->high_watermark == end);
+  CHECK(CountFrom(&partition, 0) == end);
+  auto recovered = test::Must(Log::Open({.directory = copy}));
+  CHECK(recovered.OpenTopic("t")->GetWatermarks(0)->high_watermark == end);
 }
 
 TEST_CASE("StoredPartition returns the oldest and the newest timestamp", "[inspect]") {
@@ -164,9 +158,9 @@ TEST_CASE("a StoredPartition whose records are all deleted is empty", "[inspect]
 TEST_CASE("StoredPartition reads the newest segment even if its header is corrupt", "[inspect]") {
   Fixture fixture(300);
   fixture.Close();
-  const auto bases = internal::ListSegments(FileSystem::Posix(), fixture.partition_path());
-  REQUIRE(bases.ok());
-  test::FlipByte(internal::SegmentPath(fixture.partition_path(), bases->back()), 10);
+  const auto bases =
+      test::Must(internal::ListSegments(FileSystem::Posix(), fixture.partition_path()));
+  test::FlipByte(internal::SegmentPath(fixture.partition_path(), bases.back()), 10);
   StoredPartition partition = fixture.Open();
   CHECK(CountFrom(&partition, 0) == 300);
 }
@@ -175,21 +169,20 @@ TEST_CASE("StoredPartition stops at a torn last batch but reports earlier corrup
           "[inspect]") {
   Fixture fixture(300);
   fixture.Close();
-  const auto bases = internal::ListSegments(FileSystem::Posix(), fixture.partition_path());
-  REQUIRE(bases.ok());
-  REQUIRE(bases->size() > 3);
-  const std::string last = internal::SegmentPath(fixture.partition_path(), bases->back());
+  const auto bases =
+      test::Must(internal::ListSegments(FileSystem::Posix(), fixture.partition_path()));
+  REQUIRE(bases.size() > 3);
+  const std::string last = internal::SegmentPath(fixture.partition_path(), bases.back());
   test::WriteFileText(last, test::ReadFileText(last) + "torn bytes");
   StoredPartition partition = fixture.Open();
   CHECK(partition.end_offset() == 300);
-  const std::string second = internal::SegmentPath(fixture.partition_path(), (*bases)[1]);
+  const std::string second = internal::SegmentPath(fixture.partition_path(), (bases)[1]);
   const std::string good = test::ReadFileText(second);
   for (const std::size_t at : {std::size_t{60}, std::size_t{200}, good.size() - 1}) {
     test::FlipByte(second, at);
     partition = fixture.Open();
     absl::Status status;
-    for (int64_t offset = (*bases)[1].base_offset;
-         status.ok() && offset < (*bases)[2].base_offset;) {
+    for (int64_t offset = (bases)[1].base_offset; status.ok() && offset < (bases)[2].base_offset;) {
       const auto read = partition.Read(offset);
       status = read.status();
       if (read.ok()) offset = read->next_offset;
@@ -198,7 +191,7 @@ TEST_CASE("StoredPartition stops at a torn last batch but reports earlier corrup
     test::WriteFileText(second, good);
   }
   std::filesystem::remove(second);
-  CHECK(absl::IsDataLoss(fixture.Open().Read((*bases)[1].base_offset).status()));
+  CHECK(absl::IsDataLoss(fixture.Open().Read((bases)[1].base_offset).status()));
 }
 
 TEST_CASE("StoredPartition neither returns nor counts records removed by compaction", "[inspect]") {
@@ -213,10 +206,9 @@ TEST_CASE("StoredPartition neither returns nor counts records removed by compact
   StoredPartition partition = fixture.Open();
   std::vector<int64_t> offsets;
   for (int64_t offset = 21; offset < 300;) {
-    const auto read = partition.Read(offset);
-    REQUIRE(read.ok());
-    for (const StoredRecord& record : read->records) offsets.push_back(record.offset);
-    offset = read->next_offset;
+    const auto read = test::Must(partition.Read(offset));
+    for (const StoredRecord& record : read.records) offsets.push_back(record.offset);
+    offset = read.next_offset;
   }
   std::vector<int64_t> expected;
   for (int64_t offset = 21; offset < 300; ++offset) {

@@ -13,6 +13,7 @@
 #include "support/catch.h"
 #include "support/compaction.h"
 #include "support/log_files.h"
+#include "support/must.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::inspect {
@@ -21,21 +22,18 @@ namespace {
 using test::FirstSegment;
 
 VerifyReport Verified(const std::string& log) {
-  auto report = Verify(log);
-  REQUIRE(report.ok());
-  return *std::move(report);
+  auto report = test::Must(Verify(log));
+  return report;
 }
 
 // Creates a closed log whose only partition has `sessions` batches of `count` records each.
 std::string MakeLog(const test::TempDir& directory, int sessions, int count = 3) {
   std::string path = directory / "log";
   for (int session = 0; session < sessions; ++session) {
-    auto log = Log::Open({.directory = path});
-    REQUIRE(log.ok());
-    auto topic = log->OpenTopic("t");
-    REQUIRE(topic.ok());
-    for (int i = 0; i < count; ++i) REQUIRE(topic->Append({.value = "some value"}).ok());
-    REQUIRE(log->Close().ok());
+    auto log = test::Must(Log::Open({.directory = path}));
+    auto topic = test::Must(log.OpenTopic("t"));
+    for (int i = 0; i < count; ++i) REQUIRE(topic.Append({.value = "some value"}).ok());
+    REQUIRE(log.Close().ok());
   }
   return path;
 }
@@ -191,9 +189,8 @@ TEST_CASE("Verify reports records that cannot be decoded although their checksum
           "[inspect]") {
   const test::TempDir directory;
   const std::string log = MakeLog(directory, 1);
-  const auto catalog = internal::DecodeCatalog(test::ReadFileText(log + "/catalog"));
-  REQUIRE(catalog.ok());
-  const internal::PartitionIdentity identity{catalog->topics[0].uuid, 0};
+  const auto catalog = test::Must(internal::DecodeCatalog(test::ReadFileText(log + "/catalog")));
+  const internal::PartitionIdentity identity{catalog.topics[0].uuid, 0};
   internal::BatchHeader header;
   header.record_count = 3;
   header.last_offset_delta = 2;

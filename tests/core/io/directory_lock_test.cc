@@ -16,6 +16,7 @@
 #include "support/catch.h"
 #include "support/child_process.h"
 #include "support/log_files.h"
+#include "support/must.h"
 #include "support/skip.h"
 #include "support/temp_dir.h"
 
@@ -115,8 +116,7 @@ TEST_CASE("IsPosixLogOpen is true only if the checkpoint was written after the l
 
 TEST_CASE("a directory lock excludes other processes until it is released", "[io]") {
   TempDir directory;
-  auto lock = FileSystem::Posix()->LockDirectory(directory.path());
-  REQUIRE(lock.ok());
+  auto lock = test::Must(FileSystem::Posix()->LockDirectory(directory.path()));
   const auto refused_in_child = [&] {
     const pid_t parent = getpid();
     return RunInChild([&] {
@@ -126,7 +126,7 @@ TEST_CASE("a directory lock excludes other processes until it is released", "[io
     });
   };
   CHECK(refused_in_child() == 1);
-  lock->reset();
+  lock.reset();
   CHECK(refused_in_child() == 0);
 }
 
@@ -146,8 +146,7 @@ TEST_CASE("a second lock in the same process fails and names the process's pid",
 TEST_CASE("a forked child does not keep the directory lock held after its parent releases it",
           "[io]") {
   TempDir directory;
-  auto lock = FileSystem::Posix()->LockDirectory(directory.path());
-  REQUIRE(lock.ok());
+  auto lock = test::Must(FileSystem::Posix()->LockDirectory(directory.path()));
   int stop[2];
   REQUIRE(pipe(stop) == 0);
   const pid_t child = fork();
@@ -157,7 +156,7 @@ TEST_CASE("a forked child does not keep the directory lock held after its parent
     char byte;
     _exit(static_cast<int>(read(stop[0], &byte, 1)));  // until the parent closes its end
   }
-  lock->reset();
+  lock.reset();
   CHECK(FileSystem::Posix()->LockDirectory(directory.path()).ok());
   close(stop[1]);
   close(stop[0]);
@@ -191,10 +190,9 @@ TEST_CASE("a child that outlives its killed parent does not hold the lock", "[io
 
 TEST_CASE("destroying an inherited lock in a child does not release the parent's lock", "[io]") {
   TempDir directory;
-  auto lock = FileSystem::Posix()->LockDirectory(directory.path());
-  REQUIRE(lock.ok());
+  auto lock = test::Must(FileSystem::Posix()->LockDirectory(directory.path()));
   CHECK(RunInChild([&] {
-          lock->reset();
+          lock.reset();
           return 0;
         }) == 0);
   CHECK(RunInChild([&] {
@@ -204,12 +202,11 @@ TEST_CASE("destroying an inherited lock in a child does not release the parent's
 
 TEST_CASE("a child of a raw clone does not release its parent's lock", "[io]") {
   TempDir directory;
-  auto lock = FileSystem::Posix()->LockDirectory(directory.path());
-  REQUIRE(lock.ok());
+  auto lock = test::Must(FileSystem::Posix()->LockDirectory(directory.path()));
   // A raw clone runs no fork handlers.
   const auto child = static_cast<pid_t>(syscall(SYS_clone, SIGCHLD, 0, 0, 0, 0));
   if (child == 0) {
-    lock->reset();
+    lock.reset();
     syscall(SYS_exit_group, 0);
   }
   waitpid(child, nullptr, 0);
@@ -220,8 +217,7 @@ TEST_CASE("a child of a raw clone does not release its parent's lock", "[io]") {
 
 TEST_CASE("a child can acquire a lock that its parent has released", "[io]") {
   TempDir directory;
-  auto lock = FileSystem::Posix()->LockDirectory(directory.path());
-  REQUIRE(lock.ok());
+  auto lock = test::Must(FileSystem::Posix()->LockDirectory(directory.path()));
   int dropped[2];
   REQUIRE(pipe(dropped) == 0);
   const pid_t child = fork();
@@ -231,10 +227,10 @@ TEST_CASE("a child can acquire a lock that its parent has released", "[io]") {
     if (read(dropped[0], &byte, 1) != 1) _exit(1);
     auto own = FileSystem::Posix()->LockDirectory(directory.path());
     if (!own.ok()) _exit(2);
-    lock->reset();  // destroying the inherited lock must not release the child's own
+    lock.reset();  // destroying the inherited lock must not release the child's own
     _exit(IsLocked(FileSystem::Posix()->LockDirectory(directory.path()).status()) ? 0 : 3);
   }
-  lock->reset();
+  lock.reset();
   CHECK(write(dropped[1], "x", 1) == 1);
   int status = 0;
   waitpid(child, &status, 0);
@@ -245,13 +241,12 @@ TEST_CASE("a child can acquire a lock that its parent has released", "[io]") {
 
 TEST_CASE("the lock file contains the pid and remains after unlocking", "[io]") {
   TempDir directory;
-  auto lock = FileSystem::Posix()->LockDirectory(directory.path());
-  REQUIRE(lock.ok());
+  auto lock = test::Must(FileSystem::Posix()->LockDirectory(directory.path()));
   CHECK(test::Contents(FileSystem::Posix(), directory / "lock") == fmt::format("{}\n", getpid()));
   struct stat status;
   REQUIRE(stat((directory / "lock").c_str(), &status) == 0);
   CHECK((status.st_mode & 07777) == 0600);
-  lock->reset();
+  lock.reset();
   CHECK(access((directory / "lock").c_str(), F_OK) == 0);
 }
 

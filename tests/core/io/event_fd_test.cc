@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "base/error.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::internal {
 namespace {
@@ -21,25 +22,23 @@ bool IsReadable(int fd) {
 }
 
 TEST_CASE("an EventFd is readable between Raise and Lower", "[io]") {
-  auto event = EventFd::Create();
-  REQUIRE(event.ok());
-  CHECK_FALSE(IsReadable(event->fd()));
-  event->Lower();
-  CHECK_FALSE(IsReadable(event->fd()));
-  event->Raise();
-  event->Raise();
-  CHECK(IsReadable(event->fd()));
-  CHECK(IsReadable(event->fd()));
-  event->Lower();
-  CHECK_FALSE(IsReadable(event->fd()));
+  auto event = test::Must(EventFd::Create());
+  CHECK_FALSE(IsReadable(event.fd()));
+  event.Lower();
+  CHECK_FALSE(IsReadable(event.fd()));
+  event.Raise();
+  event.Raise();
+  CHECK(IsReadable(event.fd()));
+  CHECK(IsReadable(event.fd()));
+  event.Lower();
+  CHECK_FALSE(IsReadable(event.fd()));
 }
 
 TEST_CASE("an EventFd is close-on-exec and is closed by its last owner", "[io]") {
   int fd = -1;
   {
-    auto event = EventFd::Create();
-    REQUIRE(event.ok());
-    const EventFd moved = *std::move(event);
+    auto event = test::Must(EventFd::Create());
+    const EventFd moved = std::move(event);
     fd = moved.fd();
     CHECK((fcntl(fd, F_GETFD) & FD_CLOEXEC) != 0);
   }

@@ -9,6 +9,7 @@
 #include "eventlog/testing/memory_file_system.h"
 #include "fmt/format.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::internal {
 namespace {
@@ -33,10 +34,9 @@ struct Fixture {
   }
   // Writes as a segment does, holding the file from MarkDirty until the write ends.
   void WriteDirty(const std::string& path, std::string_view bytes) {
-    auto file = cache.Open(path);
-    REQUIRE(file.ok());
+    auto file = test::Must(cache.Open(path));
     cache.MarkDirty(path);
-    REQUIRE(Write(file->get(), 0, bytes).ok());
+    REQUIRE(Write(file.get(), 0, bytes).ok());
   }
   void FailSyncs(const std::string& of) {
     failing.Intercept([of](const FaultFileSystem::Call& call) {
@@ -258,9 +258,8 @@ TEST_CASE("the file cache returns the new file after a path is removed and recre
   REQUIRE(f.cache.Open(a).ok());
   REQUIRE(f.failing.Remove(a).ok());
   f.cache.Forget(a);
-  auto created = f.cache.Create(a);
-  REQUIRE(created.ok());
-  CHECK(f.cache.Open(a)->get() == created->get());
+  auto created = test::Must(f.cache.Create(a));
+  CHECK(f.cache.Open(a)->get() == created.get());
   CHECK(f.cache.open_files() == 1);
 }
 

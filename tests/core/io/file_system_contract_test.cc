@@ -8,6 +8,7 @@
 #include "eventlog/testing/memory_file_system.h"
 #include "support/catch.h"
 #include "support/lab/simulated_disk.h"
+#include "support/must.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -138,15 +139,13 @@ TEMPLATE_TEST_CASE("OpenFile honors the open mode", "[io]", PosixForTest, Memory
   CHECK(absl::IsFailedPrecondition(fs->OpenFile(disk.root(), Open::kExisting).status()));
   CHECK(absl::IsFailedPrecondition(fs->OpenFile(disk.root(), Open::kReadOnly).status()));
 
-  auto writable = fs->OpenFile(disk / "a", Open::kExisting);
-  REQUIRE(writable.ok());
-  CHECK(Write(writable->get(), 0, "T").ok());
-  auto readable = fs->OpenFile(disk / "a", Open::kReadOnly);
-  REQUIRE(readable.ok());
-  CHECK(Read(readable->get(), 0, 9) == "Text");
-  CHECK(absl::IsPermissionDenied(Write(readable->get(), 0, "t")));
-  CHECK(absl::IsPermissionDenied((*readable)->Truncate(0)));
-  CHECK(absl::IsPermissionDenied((*readable)->Allocate(0, 1)));
+  auto writable = Must(fs->OpenFile(disk / "a", Open::kExisting));
+  CHECK(Write(writable.get(), 0, "T").ok());
+  auto readable = Must(fs->OpenFile(disk / "a", Open::kReadOnly));
+  CHECK(Read(readable.get(), 0, 9) == "Text");
+  CHECK(absl::IsPermissionDenied(Write(readable.get(), 0, "t")));
+  CHECK(absl::IsPermissionDenied((readable)->Truncate(0)));
+  CHECK(absl::IsPermissionDenied((readable)->Allocate(0, 1)));
   CHECK(Contents(fs, disk / "a") == "Text");
 }
 
@@ -269,13 +268,12 @@ TEMPLATE_TEST_CASE("a directory lock excludes a second one until it is released"
   TestType disk;
   FileSystem* const fs = disk.file_system();
   REQUIRE(fs->CreateDirectory(disk / "other").ok());
-  auto lock = fs->LockDirectory(disk.root());
-  REQUIRE(lock.ok());
+  auto lock = Must(fs->LockDirectory(disk.root()));
   const auto second = fs->LockDirectory(disk.root() + "/.");
   CHECK(ReasonOf(second.status()) == ErrorReason::kLocked);
   CHECK(second.status().ToString().find(std::to_string(getpid())) != std::string::npos);
   CHECK(fs->LockDirectory(disk / "other").ok());
-  lock->reset();
+  lock.reset();
   CHECK(fs->LockDirectory(disk.root()).ok());
   CHECK(fs->LockDirectory(disk.root()).ok());
 

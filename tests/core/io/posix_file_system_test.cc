@@ -21,6 +21,7 @@
 #include "support/catch.h"
 #include "support/child_process.h"
 #include "support/mappable_temp_dir.h"
+#include "support/must.h"
 #include "support/skip.h"
 #include "support/temp_dir.h"
 
@@ -152,9 +153,8 @@ TEST_CASE("descriptors are close-on-exec and are closed with their File", "[io]"
   CHECK((fcntl(next, F_GETFD) & FD_CLOEXEC) != 0);
   file.reset();
   CHECK(fcntl(next, F_GETFD) == -1);
-  auto lock = FileSystem::Posix()->LockDirectory(directory.path());
-  REQUIRE(lock.ok());
-  lock->reset();
+  auto lock = Must(FileSystem::Posix()->LockDirectory(directory.path()));
+  lock.reset();
   CHECK(FileSystem::Posix()->List(directory.path()).ok());
   CHECK(FileSystem::Posix()->SyncDirectory(directory.path()).ok());
   const int after = open("/dev/null", O_RDONLY);
@@ -274,13 +274,12 @@ TEST_CASE("a mapping is shared with the file", "[io]") {
   MappableTempDir directory;
   FileSystem* const fs = FileSystem::Posix();
   auto file = MakeFile(fs, directory / "a", "hello world");
-  auto mapped = file->MapShared(5);
-  REQUIRE(mapped.ok());
-  CHECK(std::string(mapped->data(), mapped->size()) == "hello");
-  (*mapped)[0] = 'J';
+  auto mapped = Must(file->MapShared(5));
+  CHECK(std::string(mapped.data(), mapped.size()) == "hello");
+  (mapped)[0] = 'J';
   CHECK(Contents(fs, directory / "a") == "Jello world");
   CHECK(Write(file.get(), 1, "u").ok());
-  CHECK((*mapped)[1] == 'u');
+  CHECK((mapped)[1] == 'u');
 }
 
 TEST_CASE("MapShared rejects an invalid size, a second mapping and a read-only file", "[io]") {
@@ -292,21 +291,19 @@ TEST_CASE("MapShared rejects an invalid size, a second mapping and a read-only f
   CHECK(absl::IsFailedPrecondition(file->MapShared(-1).status()));
   REQUIRE(file->MapShared(5).ok());
   CHECK(absl::IsFailedPrecondition(file->MapShared(5).status()));
-  auto readable = fs->OpenFile(directory / "a", Open::kReadOnly);
-  REQUIRE(readable.ok());
-  CHECK(absl::IsPermissionDenied((*readable)->MapShared(5).status()));
+  auto readable = Must(fs->OpenFile(directory / "a", Open::kReadOnly));
+  CHECK(absl::IsPermissionDenied((readable)->MapShared(5).status()));
 }
 
 TEST_CASE("a forked child does not inherit a file mapping", "[io]") {
   MappableTempDir directory;
   auto file = MakeFile(FileSystem::Posix(), directory / "a", "hello");
-  auto mapped = file->MapShared(5);
-  REQUIRE(mapped.ok());
+  auto mapped = Must(file->MapShared(5));
   const int answer = RunInChild([&] {
     int ends[2];
     if (pipe(ends) != 0) return 1;
     // A system call that reads unmapped memory fails instead of killing.
-    return write(ends[1], mapped->data(), 1) == -1 && errno == EFAULT ? 0 : 2;
+    return write(ends[1], mapped.data(), 1) == -1 && errno == EFAULT ? 0 : 2;
   });
   CHECK(answer == 0);
 }

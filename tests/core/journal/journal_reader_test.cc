@@ -4,6 +4,7 @@
 #include "base/checksum.h"
 #include "core/journal/journal_fixture.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
@@ -12,10 +13,9 @@ std::string Message(const absl::Status& status) { return std::string(status.mess
 
 TEST_CASE("an empty journal replays nothing", "[journal]") {
   JournalFixture fixture;
-  const auto contents = fixture.Read(fixture.Start());
-  REQUIRE(contents.ok());
-  CHECK(contents->groups == 0);
-  CHECK(contents->damage.empty());
+  const auto contents = Must(fixture.Read(fixture.Start()));
+  CHECK(contents.groups == 0);
+  CHECK(contents.damage.empty());
 }
 
 TEST_CASE("journal groups of an earlier generation are never replayed",
@@ -48,14 +48,13 @@ TEST_CASE("checkpointed groups are not replayed, even from a reused journal file
   JournalFixture fixture;
   for (int i = 0; i < 8; ++i) fixture.Write(i, true, 30 << 10);  // file 0
   fixture.Write(8, true, 30 << 10);                              // file 1
-  const auto mark = fixture.journal.SyncAndMark();
-  REQUIRE(mark.ok());
-  fixture.journal.FreeBelow(*mark);
+  const auto mark = Must(fixture.journal.SyncAndMark());
+  fixture.journal.FreeBelow(mark);
   internal::Checkpoint checkpoint = fixture.Start();
-  checkpoint.sequence = mark->sequence;
-  checkpoint.journal_file = mark->place.file;
-  checkpoint.journal_position = static_cast<uint64_t>(mark->place.position);
-  checkpoint.synced_upto = mark->synced_upto;
+  checkpoint.sequence = mark.sequence;
+  checkpoint.journal_file = mark.place.file;
+  checkpoint.journal_position = static_cast<uint64_t>(mark.place.position);
+  checkpoint.synced_upto = mark.synced_upto;
   std::vector<int64_t> expected;
   for (int64_t i = 9; fixture.Groups().back().file != 0; ++i) {  // until file 0 is reused
     fixture.Write(i, true, 30 << 10);
@@ -70,10 +69,9 @@ TEST_CASE("a torn last journal group is dropped and not reported as corruption",
   JournalFixture fixture;
   for (int i = 0; i < 3; ++i) fixture.Write(i, true);
   fixture.Damage(fixture.Groups()[2]);
-  const auto contents = fixture.Read(fixture.Start());
-  REQUIRE(contents.ok());
-  CHECK(contents->groups == 2);
-  CHECK(contents->damage.empty());
+  const auto contents = Must(fixture.Read(fixture.Start()));
+  CHECK(contents.groups == 2);
+  CHECK(contents.damage.empty());
 }
 
 TEST_CASE("valid journal groups that follow a torn, unsynced group are not replayed",
@@ -131,11 +129,10 @@ TEST_CASE("a missing journal file that contained a durable group is reported as 
   REQUIRE(fixture.Groups()[1].file == 1);
   REQUIRE(fixture.memory.Remove(internal::JournalPath("/log", 0)).ok());
   CHECK(ReasonOf(fixture.Read(fixture.Start()).status()) == ErrorReason::kDurableDataMissing);
-  const auto skipped = fixture.Read(fixture.Start(), RecoveryMode::kSkipDamaged);
-  REQUIRE(skipped.ok());
-  CHECK(skipped->groups == 1);
-  CHECK_THAT(skipped->damage, Catch::Contains("00000000.journal: the file is missing"));
-  CHECK_THAT(skipped->damage, Catch::Contains("group 1"));
+  const auto skipped = Must(fixture.Read(fixture.Start(), RecoveryMode::kSkipDamaged));
+  CHECK(skipped.groups == 1);
+  CHECK_THAT(skipped.damage, Catch::Contains("00000000.journal: the file is missing"));
+  CHECK_THAT(skipped.damage, Catch::Contains("group 1"));
 }
 
 // The remaining files have no reference to its contents.
@@ -153,9 +150,8 @@ TEST_CASE("a missing or truncated journal file is detected", "[journal]") {
   CHECK(ReasonOf(refused) == ErrorReason::kDurableDataMissing);
   CHECK_THAT(Message(refused), Catch::Contains(path));
   for (const auto mode : {RecoveryMode::kTruncate, RecoveryMode::kSkipDamaged}) {
-    const auto contents = fixture.Read(fixture.Start(), mode);
-    REQUIRE(contents.ok());
-    CHECK_THAT(contents->damage, Catch::Contains(path));
+    const auto contents = Must(fixture.Read(fixture.Start(), mode));
+    CHECK_THAT(contents.damage, Catch::Contains(path));
   }
 }
 
@@ -224,12 +220,11 @@ TEST_CASE("a torn last journal group is reported if part of its header is still 
   const std::string zeros(sizeof(uint64_t), '\0');
   const std::size_t field = GENERATE(0u, 8u, 16u, 40u, 60u);  // of the header, or in the body
   fixture.Overwrite(last.file, last.position + field, zeros);
-  const auto contents = fixture.Read(fixture.Start());
-  REQUIRE(contents.ok());
-  CHECK(contents->groups == 1);
-  CHECK_THAT(contents->torn, Catch::Contains("group 2"));
-  CHECK_THAT(contents->torn, Catch::Contains(internal::JournalPath("/log", 0)));
-  CHECK(contents->damage.empty());
+  const auto contents = Must(fixture.Read(fixture.Start()));
+  CHECK(contents.groups == 1);
+  CHECK_THAT(contents.torn, Catch::Contains("group 2"));
+  CHECK_THAT(contents.torn, Catch::Contains(internal::JournalPath("/log", 0)));
+  CHECK(contents.damage.empty());
 }
 
 TEST_CASE("a torn last journal group is reported even if it starts in the previous group's block",
@@ -257,10 +252,9 @@ TEST_CASE("kTruncate ends the journal at the first corrupt group and reports it"
   JournalFixture fixture;
   for (int i = 0; i < 4; ++i) fixture.Write(i, true);
   fixture.Damage(fixture.Groups()[1]);
-  const auto contents = fixture.Read(fixture.Start(), RecoveryMode::kTruncate);
-  REQUIRE(contents.ok());
-  CHECK(contents->groups == 1);
-  CHECK_THAT(contents->damage, Catch::Contains("group 2"));
+  const auto contents = Must(fixture.Read(fixture.Start(), RecoveryMode::kTruncate));
+  CHECK(contents.groups == 1);
+  CHECK_THAT(contents.damage, Catch::Contains("group 2"));
 }
 
 TEST_CASE("kSkipDamaged continues after each corrupt journal group", "[journal]") {
@@ -280,10 +274,9 @@ TEST_CASE("kSkipDamaged reports a corrupt last group and ends the journal there"
   fixture.Damage(fixture.Groups()[2]);
   internal::Checkpoint checkpoint = fixture.Start();
   checkpoint.synced_upto = 3;
-  const auto contents = fixture.Read(checkpoint, RecoveryMode::kSkipDamaged);
-  REQUIRE(contents.ok());
-  CHECK(contents->groups == 2);
-  CHECK_THAT(contents->damage, Catch::Contains("group 3"));
+  const auto contents = Must(fixture.Read(checkpoint, RecoveryMode::kSkipDamaged));
+  CHECK(contents.groups == 2);
+  CHECK_THAT(contents.damage, Catch::Contains("group 3"));
 }
 
 TEST_CASE("record data that resembles a journal group header is not parsed as a group",
@@ -296,10 +289,9 @@ TEST_CASE("record data that resembles a journal group header is not parsed as a 
   const std::size_t behind = fixture.Groups()[1].position + (64 << 10);
   fixture.Overwrite(0, behind, imitation);
   fixture.Overwrite(0, behind + 1003, imitation);  // at an unaligned position
-  const auto contents = fixture.Read(fixture.Start());
-  REQUIRE(contents.ok());
-  CHECK(contents->groups == 2);
-  CHECK(contents->torn.empty());
+  const auto contents = Must(fixture.Read(fixture.Start()));
+  CHECK(contents.groups == 2);
+  CHECK(contents.torn.empty());
 }
 
 TEST_CASE("reading a journal with a newer group version fails with kNewerFormat",
@@ -360,11 +352,10 @@ TEST_CASE("kTruncate lists the intact, fsynced journal groups that it discards",
     checkpoint.synced_upto = 5;
     expected.push_back(4);
   }
-  const auto contents = fixture.Read(checkpoint, RecoveryMode::kTruncate);
-  REQUIRE(contents.ok());
-  CHECK(contents->groups == 1);
+  const auto contents = Must(fixture.Read(checkpoint, RecoveryMode::kTruncate));
+  CHECK(contents.groups == 1);
   std::vector<int64_t> lost;
-  for (const auto& frame : contents->lost) lost.push_back(frame.first_offset);
+  for (const auto& frame : contents.lost) lost.push_back(frame.first_offset);
   CHECK(lost == expected);
 }
 

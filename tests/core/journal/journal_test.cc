@@ -6,6 +6,7 @@
 
 #include "core/journal/journal_fixture.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
@@ -253,19 +254,18 @@ TEST_CASE("SyncAndMark fsyncs all journal groups and returns the position after 
           "[journal][rule:R11]") {
   JournalFixture fixture;
   for (int i = 0; i < 3; ++i) fixture.Write(i, false);
-  const auto mark = fixture.journal.SyncAndMark();
-  REQUIRE(mark.ok());
-  CHECK(mark->sequence == 4);
-  CHECK(mark->synced_upto == 3);
+  const auto mark = Must(fixture.journal.SyncAndMark());
+  CHECK(mark.sequence == 4);
+  CHECK(mark.synced_upto == 3);
   CHECK(fixture.journal.synced_upto() == 3);
   fixture.Write(3, true);
   fixture.memory.CutPower();
   CHECK(fixture.Replay(fixture.Start()) == std::vector<int64_t>{0, 1, 2, 3});
   internal::Checkpoint from_mark = fixture.Start();
-  from_mark.sequence = mark->sequence;
-  from_mark.journal_file = mark->place.file;
-  from_mark.journal_position = static_cast<uint64_t>(mark->place.position);
-  from_mark.synced_upto = mark->synced_upto;
+  from_mark.sequence = mark.sequence;
+  from_mark.journal_file = mark.place.file;
+  from_mark.journal_position = static_cast<uint64_t>(mark.place.position);
+  from_mark.synced_upto = mark.synced_upto;
   CHECK(fixture.Replay(from_mark) == std::vector<int64_t>{3});
 }
 
@@ -291,18 +291,17 @@ TEST_CASE("SyncAndMark returns the position of the journal group that holds re-j
   JournalFixture fixture;
   for (int i = 0; i < 3; ++i) fixture.Write(i, i == 1);
   int64_t room = 0;
-  const auto mark = fixture.journal.SyncAndMark(CarryOf(70, 10, &room));
-  REQUIRE(mark.ok());
-  CHECK(mark->carried);
-  CHECK(mark->sequence == 4);
-  CHECK(mark->synced_upto == 4);
+  const auto mark = Must(fixture.journal.SyncAndMark(CarryOf(70, 10, &room)));
+  CHECK(mark.carried);
+  CHECK(mark.sequence == 4);
+  CHECK(mark.synced_upto == 4);
   CHECK(room > 200 << 10);
   CHECK(room < 256 << 10);
   fixture.Write(3, true);
   fixture.memory.CutPower();
-  CHECK(fixture.Replay(From(fixture, *mark)) == std::vector<int64_t>{70, 3});
-  fixture.Overwrite(mark->place.file, static_cast<std::size_t>(mark->place.position) + 60, "x");
-  CHECK(absl::IsDataLoss(fixture.Read(From(fixture, *mark)).status()));
+  CHECK(fixture.Replay(From(fixture, mark)) == std::vector<int64_t>{70, 3});
+  fixture.Overwrite(mark.place.file, static_cast<std::size_t>(mark.place.position) + 60, "x");
+  CHECK(absl::IsDataLoss(fixture.Read(From(fixture, mark)).status()));
 }
 
 TEST_CASE("each checkpoint writes a journal group, so that a zeroed journal is seen as corrupt",
@@ -310,18 +309,18 @@ TEST_CASE("each checkpoint writes a journal group, so that a zeroed journal is s
   JournalFixture fixture;
   const bool first = GENERATE(true, false);
   if (!first) fixture.Write(0, true);
-  const auto mark = first ? fixture.journal.WriteFirstMark()
-                          : fixture.journal.SyncAndMark([](internal::GroupBuilder*, int64_t) {});
-  REQUIRE(mark.ok());
-  CHECK_FALSE(mark->carried);
-  CHECK(mark->sequence == (first ? 1 : 2));
-  CHECK(mark->synced_upto == mark->sequence);
-  CHECK(fixture.Replay(From(fixture, *mark)).empty());
-  CHECK(fixture.Write(1, true) == mark->sequence + 1);
+  const auto mark =
+      Must(first ? fixture.journal.WriteFirstMark()
+                 : fixture.journal.SyncAndMark([](internal::GroupBuilder*, int64_t) {}));
+  CHECK_FALSE(mark.carried);
+  CHECK(mark.sequence == (first ? 1 : 2));
+  CHECK(mark.synced_upto == mark.sequence);
+  CHECK(fixture.Replay(From(fixture, mark)).empty());
+  CHECK(fixture.Write(1, true) == mark.sequence + 1);
   fixture.memory.CutPower();
-  CHECK(fixture.Replay(From(fixture, *mark)) == std::vector<int64_t>{1});
+  CHECK(fixture.Replay(From(fixture, mark)) == std::vector<int64_t>{1});
   fixture.Overwrite(0, 0, std::string(256 << 10, '\0'));
-  const absl::Status lost = fixture.Read(From(fixture, *mark)).status();
+  const absl::Status lost = fixture.Read(From(fixture, mark)).status();
   CHECK(ReasonOf(lost) == ErrorReason::kCorruptData);
   CHECK(lost.message().find(internal::JournalPath("/log", 0)) != absl::string_view::npos);
 }
@@ -330,25 +329,23 @@ TEST_CASE("WriteFirstMark succeeds on a full disk by omitting the empty first jo
           "[journal]") {
   JournalFixture fixture;
   fixture.disk.FailNext("WriteAt", FaultFileSystem::Fault::kDiskFull);
-  const auto mark = fixture.journal.WriteFirstMark();
-  REQUIRE(mark.ok());
-  CHECK(mark->sequence == 1);
-  CHECK(mark->synced_upto == 0);
+  const auto mark = Must(fixture.journal.WriteFirstMark());
+  CHECK(mark.sequence == 1);
+  CHECK(mark.synced_upto == 0);
   CHECK(fixture.Write(0, true) == 1);
-  CHECK(fixture.Replay(From(fixture, *mark)) == std::vector<int64_t>{0});
+  CHECK(fixture.Replay(From(fixture, mark)) == std::vector<int64_t>{0});
 }
 
 TEST_CASE("the journal group with a checkpoint's re-journaled records can start a new file",
           "[journal]") {
   JournalFixture fixture;
   for (int i = 0; i < 8; ++i) fixture.Write(i, true, 30 << 10);
-  const auto mark = fixture.journal.SyncAndMark(CarryOf(70, 60 << 10));
-  REQUIRE(mark.ok());
-  CHECK(mark->place.file == 1);
-  CHECK(mark->place.position == 0);
-  fixture.journal.FreeBelow(*mark);
+  const auto mark = Must(fixture.journal.SyncAndMark(CarryOf(70, 60 << 10)));
+  CHECK(mark.place.file == 1);
+  CHECK(mark.place.position == 0);
+  fixture.journal.FreeBelow(mark);
   for (int i = 8; i < 24; ++i) fixture.Write(i, true, 30 << 10);
-  const std::vector<int64_t> replayed = fixture.Replay(From(fixture, *mark));
+  const std::vector<int64_t> replayed = fixture.Replay(From(fixture, mark));
   CHECK(replayed.front() == 70);
   CHECK(replayed.size() == 17);
 }
@@ -360,13 +357,12 @@ TEST_CASE("SyncAndMark succeeds without re-journaling records if the disk is ful
     return call.name == "Allocate" ? internal::MakeError(ErrorReason::kDiskFull, "full")
                                    : absl::OkStatus();
   });
-  const auto mark = fixture.journal.SyncAndMark(CarryOf(70, 400 << 10));
-  REQUIRE(mark.ok());
-  CHECK_FALSE(mark->carried);
-  CHECK(mark->sequence == 2);
-  CHECK(mark->synced_upto == 1);
+  const auto mark = Must(fixture.journal.SyncAndMark(CarryOf(70, 400 << 10)));
+  CHECK_FALSE(mark.carried);
+  CHECK(mark.sequence == 2);
+  CHECK(mark.synced_upto == 1);
   fixture.Write(1, true);
-  CHECK(fixture.Replay(From(fixture, *mark)) == std::vector<int64_t>{1});
+  CHECK(fixture.Replay(From(fixture, mark)) == std::vector<int64_t>{1});
 }
 
 TEST_CASE("fsynced journal groups survive power loss", "[journal]") {

@@ -25,6 +25,7 @@
 #include "support/catch.h"
 #include "support/eventually.h"
 #include "support/lab/shared_memory.h"
+#include "support/must.h"
 #include "support/worlds.h"
 
 namespace eventlog::test {
@@ -33,13 +34,6 @@ using Times = internal::multiprocess::Times;
 using Values = std::vector<std::string>;
 
 inline constexpr absl::Duration kLong = absl::Seconds(60);  // timeout for expected events
-
-inline void Must(const absl::Status& status) { REQUIRE(status.ToString() == "OK"); }
-template <typename T>
-T Must(absl::StatusOr<T> result) {
-  Must(result.status());
-  return *std::move(result);
-}
 
 inline void CheckError(const absl::Status& status, ErrorReason reason,
                        const std::string& says = "") {

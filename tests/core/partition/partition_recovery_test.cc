@@ -5,6 +5,7 @@
 #include "format/segment_header.h"
 #include "partition/segment_maintenance.h"
 #include "support/catch.h"
+#include "support/must.h"
 #include "support/partition_fixture.h"
 
 namespace eventlog::test {
@@ -43,10 +44,9 @@ TEST_CASE("recovery removes the placeholder file and directory of an empty parti
 
 TEST_CASE("a partition without files is recovered as empty", "[partition]") {
   PartitionFixture fixture;
-  const auto result = RecoverPartition(fixture.RecoveryInput(0));
-  REQUIRE(result.ok());
-  CHECK(result->partition.end_offset == 0);
-  CHECK(result->notes.empty());
+  const auto result = Must(RecoverPartition(fixture.RecoveryInput(0)));
+  CHECK(result.partition.end_offset == 0);
+  CHECK(result.notes.empty());
   CHECK(fixture.Snapshot(0).empty());
 }
 
@@ -54,15 +54,14 @@ TEST_CASE("recovery writes journal frames to segments durably", "[partition][rul
   PartitionFixture fixture;
   const auto partition = fixture.Make(0);
   for (int i = 0; i < 5; ++i) REQUIRE(fixture.Append(partition, Values(3, 10, 3 * i)).ok());
-  auto result = RecoverPartition(fixture.RecoveryInput(0));
-  REQUIRE(result.ok());
-  CHECK(result->records_replayed == 15);
-  CHECK(result->checkpoint.end_offset == 15);
-  CHECK(result->checkpoint.segment_base_offset == 0);
-  CHECK(result->notes.empty());
+  auto result = Must(RecoverPartition(fixture.RecoveryInput(0)));
+  CHECK(result.records_replayed == 15);
+  CHECK(result.checkpoint.end_offset == 15);
+  CHECK(result.checkpoint.segment_base_offset == 0);
+  CHECK(result.notes.empty());
   fixture.memory.CutPower();
   fixture.files.ForgetAll();
-  CHECK(fixture.ReadRecovered(0, *std::move(result)) == Values(15));
+  CHECK(fixture.ReadRecovered(0, std::move(result)) == Values(15));
 }
 
 TEST_CASE("recovery restores all records from the journal wherever the segment was truncated",
@@ -83,9 +82,8 @@ TEST_CASE("recovery restores all records from the journal wherever the segment w
   for (std::size_t cut = 0; cut <= end; cut += 7) {
     REQUIRE(fixture.memory.Remove(path).ok());
     fixture.WriteFile(path, 0, std::string_view(whole).substr(0, cut));
-    auto result = RecoverPartition(fixture.RecoveryInput(0, config));
-    REQUIRE(result.ok());
-    REQUIRE(fixture.ReadRecovered(0, *std::move(result), config) == Values(13));
+    auto result = Must(RecoverPartition(fixture.RecoveryInput(0, config)));
+    REQUIRE(fixture.ReadRecovered(0, std::move(result), config) == Values(13));
   }
 }
 
@@ -93,23 +91,21 @@ TEST_CASE("a second recovery of a partition changes nothing", "[partition]") {
   PartitionFixture fixture;
   const auto partition = fixture.Make(0);
   REQUIRE(fixture.Append(partition, Values(9)).ok());
-  auto first = RecoverPartition(fixture.RecoveryInput(0));
-  REQUIRE(first.ok());
+  auto first = Must(RecoverPartition(fixture.RecoveryInput(0)));
   const auto before = fixture.Snapshot(0);
   PartitionRecoveryInput again = fixture.RecoveryInput(0);
   SECTION("from the old checkpoint") {}
   SECTION("from the new checkpoint") {
-    again.checkpoint = first->checkpoint;
+    again.checkpoint = first.checkpoint;
     again.frames.clear();
   }
-  const auto second = RecoverPartition(again);
-  REQUIRE(second.ok());
-  CHECK(second->records_replayed == 0);
-  CHECK(second->checkpoint.end_offset == 9);
-  CHECK(second->notes.empty());
+  const auto second = Must(RecoverPartition(again));
+  CHECK(second.records_replayed == 0);
+  CHECK(second.checkpoint.end_offset == 9);
+  CHECK(second.notes.empty());
   CHECK(fixture.Bytes(fixture.SegmentFile(0, 0))
-            .substr(0, static_cast<std::size_t>(second->checkpoint.position)) ==
-        before.begin()->second.substr(0, static_cast<std::size_t>(first->checkpoint.position)));
+            .substr(0, static_cast<std::size_t>(second.checkpoint.position)) ==
+        before.begin()->second.substr(0, static_cast<std::size_t>(first.checkpoint.position)));
 }
 
 TEST_CASE("recovery truncates and reports a torn segment tail", "[partition][rule:R15]") {
@@ -118,11 +114,10 @@ TEST_CASE("recovery truncates and reports a torn segment tail", "[partition][rul
   const std::string path = fixture.SegmentFile(0, 0);
   fixture.WriteFile(path, 0, good + Ten(10).bytes.substr(0, 150));
   PartitionRecoveryInput input = fixture.RecoveryInput(0);
-  const auto result = RecoverPartition(input);
-  REQUIRE(result.ok());
-  CHECK(result->partition.end_offset == 10);
-  CHECK(result->bytes_cut == 150);
-  CHECK(result->checkpoint.end_offset == 10);
+  const auto result = Must(RecoverPartition(input));
+  CHECK(result.partition.end_offset == 10);
+  CHECK(result.bytes_cut == 150);
+  CHECK(result.checkpoint.end_offset == 10);
   CHECK(fixture.Bytes(path) == good);
   fixture.memory.CutPower();
   CHECK(fixture.Bytes(path) == good);
@@ -132,10 +127,9 @@ TEST_CASE("recovery trims preallocated zeros without reporting a loss", "[partit
   PartitionFixture fixture;
   const std::string good = SegmentBytes(0, {Ten(0)});
   fixture.WriteFile(fixture.SegmentFile(0, 0), 0, good + std::string(5000, '\0'));
-  const auto result = RecoverPartition(fixture.RecoveryInput(0));
-  REQUIRE(result.ok());
-  CHECK(result->bytes_cut == 0);
-  CHECK(result->notes.empty());
+  const auto result = Must(RecoverPartition(fixture.RecoveryInput(0)));
+  CHECK(result.bytes_cut == 0);
+  CHECK(result.notes.empty());
 }
 
 TEST_CASE("recovery fails without changing files if records known to be durable are missing",
@@ -176,9 +170,8 @@ TEST_CASE("recovery ends a process-durability partition at the first missing jou
   for (int i = 0; i < 3; ++i) REQUIRE(fixture.Append(partition, Values(2, 10, 2 * i)).ok());
   PartitionRecoveryInput input = fixture.RecoveryInput(0, config);
   input.frames.erase(input.frames.begin() + 1);
-  auto result = RecoverPartition(input);
-  REQUIRE(result.ok());
-  CHECK(fixture.ReadRecovered(0, *std::move(result), config) == Values(2));
+  auto result = Must(RecoverPartition(input));
+  CHECK(fixture.ReadRecovered(0, std::move(result), config) == Values(2));
 }
 
 TEST_CASE("a valid batch beyond a hole is never recovered", "[partition][rule:R15]") {
@@ -191,14 +184,13 @@ TEST_CASE("a valid batch beyond a hole is never recovered", "[partition][rule:R1
   bytes += Ten(20).bytes;
   fixture.WriteFile(path, 0, bytes);
   fixture.WriteFile(fixture.SegmentFile(0, 30), 0, SegmentBytes(30, {Ten(30)}));
-  auto result = RecoverPartition(fixture.RecoveryInput(0));
-  REQUIRE(result.ok());
-  CHECK(result->partition.end_offset == 10);
-  CHECK(result->checkpoint.end_offset == 10);
+  auto result = Must(RecoverPartition(fixture.RecoveryInput(0)));
+  CHECK(result.partition.end_offset == 10);
+  CHECK(result.checkpoint.end_offset == 10);
   CHECK(fixture.Bytes(path).size() == hole);
   CHECK_FALSE(fixture.Exists(fixture.SegmentFile(0, 30)));
   // Reuse the offsets of the lost batch. The batches that followed it must not reappear.
-  const auto partition = fixture.Make(0, {}, std::move(result->partition), 2);
+  const auto partition = fixture.Make(0, {}, std::move(result.partition), 2);
   REQUIRE(fixture.Append(partition, Values(10)).ok());
   REQUIRE(partition->SealAll().ok());
   REQUIRE(partition->maintenance().SyncForCheckpoint(0).ok());
@@ -212,9 +204,8 @@ TEST_CASE("files that recovery removes do not reappear after a power loss",
           "[partition][rule:R16]") {
   PartitionFixture fixture;
   fixture.WriteFile(fixture.SegmentFile(0, 30), 0, SegmentBytes(30, {Ten(30)}));
-  const auto result = RecoverPartition(fixture.RecoveryInput(0));
-  REQUIRE(result.ok());
-  CHECK(result->partition.end_offset == 0);
+  const auto result = Must(RecoverPartition(fixture.RecoveryInput(0)));
+  CHECK(result.partition.end_offset == 0);
   fixture.memory.CutPower();
   CHECK_FALSE(fixture.Exists(fixture.SegmentFile(0, 30)));
 }
@@ -270,12 +261,11 @@ TEST_CASE("recovery continues into segments created after the checkpoint", "[par
   fixture.WriteFile(fixture.SegmentFile(0, 20), 0, SegmentBytes(20, {Ten(20)}));
   PartitionRecoveryInput input = fixture.RecoveryInput(0);
   input.checkpoint = Covering(0, SegmentBytes(0, {Ten(0)}), 10);
-  auto result = RecoverPartition(input);
-  REQUIRE(result.ok());
-  CHECK(result->partition.end_offset == 30);
-  CHECK(result->checkpoint.segment_base_offset == 20);
-  CHECK(result->notes.empty());
-  CHECK(fixture.ReadRecovered(0, *std::move(result)).size() == 30);
+  auto result = Must(RecoverPartition(input));
+  CHECK(result.partition.end_offset == 30);
+  CHECK(result.checkpoint.segment_base_offset == 20);
+  CHECK(result.notes.empty());
+  CHECK(fixture.ReadRecovered(0, std::move(result)).size() == 30);
 }
 
 TEST_CASE("garbage after a segment's last batch does not hide the next segment from recovery",
@@ -289,12 +279,11 @@ TEST_CASE("garbage after a segment's last batch does not hide the next segment f
   PartitionRecoveryInput input = fixture.RecoveryInput(0);
   input.mode = GENERATE(RecoveryMode::kRefuse, RecoveryMode::kTruncate);
   if (GENERATE(true, false)) input.checkpoint = Covering(0, SegmentBytes(0, {}), 0);
-  auto result = RecoverPartition(input);
-  REQUIRE(result.ok());
-  CHECK(result->partition.end_offset == 20);
-  CHECK(result->bytes_cut == std::ssize(garbage));
+  auto result = Must(RecoverPartition(input));
+  CHECK(result.partition.end_offset == 20);
+  CHECK(result.bytes_cut == std::ssize(garbage));
   CHECK(fixture.Bytes(fixture.SegmentFile(0, 0)) == first);
-  CHECK(fixture.ReadRecovered(0, *std::move(result)).size() == 20);
+  CHECK(fixture.ReadRecovered(0, std::move(result)).size() == 20);
 }
 
 TEST_CASE("kSkipDamaged writes empty batches to cover the offsets of missing journal frames",
@@ -306,14 +295,13 @@ TEST_CASE("kSkipDamaged writes empty batches to cover the offsets of missing jou
   input.frames.erase(input.frames.begin() + 1);
   CHECK(ReasonOf(RecoverPartition(input).status()) == ErrorReason::kDurableDataMissing);
   input.mode = RecoveryMode::kSkipDamaged;
-  auto result = RecoverPartition(input);
-  REQUIRE(result.ok());
-  CHECK(result->partition.end_offset == 8);
-  CHECK_FALSE(result->notes.empty());
-  CHECK(result->checkpoint.end_offset == 8);
+  auto result = Must(RecoverPartition(input));
+  CHECK(result.partition.end_offset == 8);
+  CHECK_FALSE(result.notes.empty());
+  CHECK(result.checkpoint.end_offset == 8);
   auto expected = Values(2);
   for (const std::string& value : Values(4, 10, 4)) expected.push_back(value);
-  CHECK(fixture.ReadRecovered(0, *std::move(result)) == expected);
+  CHECK(fixture.ReadRecovered(0, std::move(result)) == expected);
   CHECK(RecoverPartition(fixture.RecoveryInput(0))->partition.end_offset == 8);
 }
 
@@ -324,10 +312,9 @@ TEST_CASE("kTruncate ends the partition at the first missing journal frame", "[p
   PartitionRecoveryInput input = fixture.RecoveryInput(0);
   input.frames.erase(input.frames.begin() + 1);
   input.mode = RecoveryMode::kTruncate;
-  auto result = RecoverPartition(input);
-  REQUIRE(result.ok());
-  CHECK(result->checkpoint.end_offset == 2);
-  CHECK(fixture.ReadRecovered(0, *std::move(result)) == Values(2));
+  auto result = Must(RecoverPartition(input));
+  CHECK(result.checkpoint.end_offset == 2);
+  CHECK(fixture.ReadRecovered(0, std::move(result)) == Values(2));
 }
 
 TEST_CASE("an externally emptied old segment fails only the reads that need it", "[partition]") {
@@ -338,9 +325,8 @@ TEST_CASE("an externally emptied old segment fails only the reads that need it",
   fixture.WriteFile(fixture.SegmentFile(0, 20), 0, last);
   PartitionRecoveryInput input = fixture.RecoveryInput(0);
   input.checkpoint = Covering(20, last, 30);
-  auto result = RecoverPartition(input);
-  REQUIRE(result.ok());
-  const auto partition = fixture.Make(0, {}, std::move(result->partition), 2);
+  auto result = Must(RecoverPartition(input));
+  const auto partition = fixture.Make(0, {}, std::move(result.partition), 2);
   absl::Status status;
   CHECK(PartitionFixture::Read(partition.get(), 0, &status).size() == 10);
   CHECK(absl::IsDataLoss(status));
@@ -417,13 +403,12 @@ TEST_CASE("recovery ignores and removes any subset of files below the log start 
     input.checkpoint.topic_id = kTopicId;
     input.checkpoint.log_start_offset = 30;
     if (!named) input.checkpoint.end_offset = 30;
-    auto result = RecoverPartition(input);
-    REQUIRE(result.ok());
-    CHECK(result->partition.log_start_offset == 30);
-    CHECK(result->partition.end_offset == 40);
-    CHECK(result->checkpoint.segment_base_offset == 30);
-    CHECK(result->bytes_cut == 0);
-    CHECK(result->notes.empty());
+    auto result = Must(RecoverPartition(input));
+    CHECK(result.partition.log_start_offset == 30);
+    CHECK(result.partition.end_offset == 40);
+    CHECK(result.checkpoint.segment_base_offset == 30);
+    CHECK(result.bytes_cut == 0);
+    CHECK(result.notes.empty());
     fixture.memory.CutPower();
     CHECK(fixture.Snapshot(0).size() == 1);
   }
@@ -439,11 +424,10 @@ TEST_CASE("the repair modes also ignore files below the log start offset", "[par
   input.checkpoint = Covering(30, first, 40);
   input.checkpoint.log_start_offset = 35;
   input.mode = GENERATE(RecoveryMode::kTruncate, RecoveryMode::kSkipDamaged);
-  auto result = RecoverPartition(input);
-  REQUIRE(result.ok());
-  CHECK(result->notes.empty());
-  CHECK(result->partition.log_start_offset == 35);
-  CHECK(result->partition.end_offset == 40);
+  auto result = Must(RecoverPartition(input));
+  CHECK(result.notes.empty());
+  CHECK(result.partition.log_start_offset == 35);
+  CHECK(result.partition.end_offset == 40);
   CHECK(fixture.Snapshot(0).size() == 1);
 }
 
@@ -453,14 +437,13 @@ TEST_CASE("an empty partition resumes at its log start offset after recovery", "
   input.checkpoint.log_start_offset = 30;
   input.checkpoint.end_offset = 30;
   input.mode = GENERATE(RecoveryMode::kRefuse, RecoveryMode::kTruncate, RecoveryMode::kSkipDamaged);
-  auto result = RecoverPartition(input);
-  REQUIRE(result.ok());
-  CHECK(result->partition.log_start_offset == 30);
-  CHECK(result->partition.end_offset == 30);
-  CHECK(result->notes.empty());
-  CHECK(result->checkpoint.segment_base_offset == -1);
-  CHECK(result->checkpoint.end_offset == 30);
-  const auto partition = fixture.Make(0, {}, std::move(result->partition), 2);
+  auto result = Must(RecoverPartition(input));
+  CHECK(result.partition.log_start_offset == 30);
+  CHECK(result.partition.end_offset == 30);
+  CHECK(result.notes.empty());
+  CHECK(result.checkpoint.segment_base_offset == -1);
+  CHECK(result.checkpoint.end_offset == 30);
+  const auto partition = fixture.Make(0, {}, std::move(result.partition), 2);
   REQUIRE(fixture.Append(partition, Values(2)).ok());
   CHECK(partition->high_watermark() == 32);
   CHECK(fixture.Read(partition.get(), 30) == Values(2));
@@ -474,11 +457,10 @@ TEST_CASE("journal frames below the log start are not replayed", "[partition]") 
   PartitionRecoveryInput input = fixture.RecoveryInput(0);
   input.checkpoint.log_start_offset = 4;
   input.checkpoint.end_offset = 4;
-  auto result = RecoverPartition(input);
-  REQUIRE(result.ok());
-  CHECK(result->records_replayed == 2);
-  CHECK(result->partition.log_start_offset == 4);
-  CHECK(fixture.ReadRecovered(0, *std::move(result)) == Values(2, 10, 4));
+  auto result = Must(RecoverPartition(input));
+  CHECK(result.records_replayed == 2);
+  CHECK(result.partition.log_start_offset == 4);
+  CHECK(fixture.ReadRecovered(0, std::move(result)) == Values(2, 10, 4));
 }
 
 TEST_CASE("recovery takes the last append time from the checkpoint, capped at the current time",
@@ -491,10 +473,9 @@ TEST_CASE("recovery takes the last append time from the checkpoint, capped at th
     PartitionRecoveryInput input = fixture.RecoveryInput(0);
     input.checkpoint = Covering(0, first, 10);
     input.checkpoint.newest_append_ms = checkpointed_ms;
-    const auto result = RecoverPartition(input);
-    REQUIRE(result.ok());
-    CHECK(result->checkpoint.newest_append_ms == result->partition.newest_append_ms);
-    return result->partition.newest_append_ms;
+    const auto result = Must(RecoverPartition(input));
+    CHECK(result.checkpoint.newest_append_ms == result.partition.newest_append_ms);
+    return result.partition.newest_append_ms;
   };
   const int64_t now_ms = fixture.NowMs();
   CHECK(recovered_ms(now_ms - 5000, first) == now_ms - 5000);
@@ -539,9 +520,8 @@ TEST_CASE("recovery deletes an uncheckpointed segment that has the header of ano
     fixture.WriteFile(fixture.SegmentFile(0, 10), 0,
                       internal::EncodeSegmentHeader({TestIdentity(), 11, 1}) + Ten(10).bytes);
   }
-  const auto result = RecoverPartition(fixture.RecoveryInput(0));
-  REQUIRE(result.ok());
-  CHECK(result->partition.end_offset == 10);
+  const auto result = Must(RecoverPartition(fixture.RecoveryInput(0)));
+  CHECK(result.partition.end_offset == 10);
   CHECK_FALSE(fixture.Exists(fixture.SegmentFile(0, 10)));
 }
 

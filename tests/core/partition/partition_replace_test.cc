@@ -3,6 +3,7 @@
 #include "partition/segment_maintenance.h"
 #include "support/catch.h"
 #include "support/compaction.h"
+#include "support/must.h"
 #include "support/partition_fixture.h"
 
 namespace eventlog::test {
@@ -101,8 +102,7 @@ TEST_CASE("a read retries in the new segment if the old one is replaced concurre
           "[partition]") {
   ReplaceFixture fixture;
   const Segments old = fixture.partition->maintenance().ReplaceableSegments();
-  const auto replacement = RewriteWithout(&fixture.files, old, IsOdd);
-  REQUIRE(replacement.ok());
+  const auto replacement = Must(RewriteWithout(&fixture.files, old, IsOdd));
   internal::SegmentSet set(&fixture.files, {fixture.Name(0).directory, TestIdentity()});
   set.Adopt(fixture.partition->maintenance().retention_view().segments);
   // The second segment is replaced and removed just after a reader has chosen it.
@@ -111,7 +111,7 @@ TEST_CASE("a read retries in the new segment if the old one is replaced concurre
   fixture.disk.Intercept([&](const FaultFileSystem::Call& call) -> absl::Status {
     if (replaced || call.name != "OpenFile" || call.path != old[1]->path()) return absl::OkStatus();
     replaced = true;
-    EVENTLOG_RETURN_IF_ERROR(set.Replace(old, *replacement));
+    EVENTLOG_RETURN_IF_ERROR(set.Replace(old, replacement));
     return absl::NotFoundError("removed");
   });
   SECTION("by offset") {
@@ -155,12 +155,11 @@ TEST_CASE("only segments older than the one that the checkpoint references can b
 TEST_CASE("ReplaceSegments fails if retention has deleted one of the segments", "[partition]") {
   ReplaceFixture fixture;
   const Segments old = fixture.partition->maintenance().ReplaceableSegments();
-  const auto replacement = RewriteWithout(&fixture.files, old, IsOdd);
-  REQUIRE(replacement.ok());
+  const auto replacement = Must(RewriteWithout(&fixture.files, old, IsOdd));
   fixture.partition->SetLogStart(10);
   REQUIRE(fixture.partition->maintenance().RemoveBelowLogStart().ok());
   const auto before = fixture.Read(fixture.partition.get(), 10);
-  CHECK(absl::IsNotFound(fixture.partition->maintenance().ReplaceSegments(old, *replacement)));
+  CHECK(absl::IsNotFound(fixture.partition->maintenance().ReplaceSegments(old, replacement)));
   CHECK(fixture.Read(fixture.partition.get(), 10) == before);
   for (const std::string& name : fixture.FileNames()) CHECK(name.find('-') == std::string::npos);
 }
@@ -169,18 +168,16 @@ TEST_CASE("in ReplaceSegments, a failed rename changes nothing and a failed fsyn
           "[partition]") {
   ReplaceFixture fixture;
   const Segments old = fixture.partition->maintenance().ReplaceableSegments();
-  const auto replacement = RewriteWithout(&fixture.files, old, IsOdd);
-  REQUIRE(replacement.ok());
+  const auto replacement = Must(RewriteWithout(&fixture.files, old, IsOdd));
   SECTION("the rename is rejected") {
     fixture.disk.Intercept(DiskFullOn("Rename", ".log"));
-    CHECK(
-        internal::IsDiskFull(fixture.partition->maintenance().ReplaceSegments(old, *replacement)));
+    CHECK(internal::IsDiskFull(fixture.partition->maintenance().ReplaceSegments(old, replacement)));
     CHECK_FALSE(fixture.health.poisoned());
     for (const std::string& name : fixture.FileNames()) CHECK(name.find('-') == std::string::npos);
   }
   SECTION("the fsync fails") {
     fixture.disk.Intercept(DiskFullOn("SyncDirectory", ""));
-    CHECK(ReasonOf(fixture.partition->maintenance().ReplaceSegments(old, *replacement)) ==
+    CHECK(ReasonOf(fixture.partition->maintenance().ReplaceSegments(old, replacement)) ==
           ErrorReason::kPoisoned);
   }
   fixture.disk.Heal();
@@ -206,10 +203,9 @@ TEST_CASE("recovery uses a replacement segment and removes the segments that it 
   internal::PartitionRecoveryInput input = fixture.RecoveryInput(0, fixture.config);
   input.checkpoint = fixture.checkpoint;
   input.mode = GENERATE(RecoveryMode::kRefuse, RecoveryMode::kTruncate, RecoveryMode::kSkipDamaged);
-  auto result = internal::RecoverPartition(input);
-  REQUIRE(result.ok());
-  CHECK(result->notes.empty());
-  CHECK(fixture.ReadRecovered(0, *std::move(result), fixture.config) == ValuesWithout(0, 40));
+  auto result = Must(internal::RecoverPartition(input));
+  CHECK(result.notes.empty());
+  CHECK(fixture.ReadRecovered(0, std::move(result), fixture.config) == ValuesWithout(0, 40));
   CHECK(fixture.FileNames() == clean_files);
 }
 

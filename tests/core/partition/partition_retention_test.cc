@@ -3,6 +3,7 @@
 
 #include "partition/segment_maintenance.h"
 #include "support/catch.h"
+#include "support/must.h"
 #include "support/partition_fixture.h"
 
 namespace eventlog::test {
@@ -54,11 +55,10 @@ struct RetentionFixture : PartitionFixture {
 TEST_CASE("a new log start offset takes effect at SetLogStart, not at SyncForCheckpoint",
           "[partition][rule:R12]") {
   RetentionFixture fixture;
-  const auto entry = fixture.partition->maintenance().SyncForCheckpoint(4);
-  REQUIRE(entry.ok());
-  CHECK(entry->log_start_offset == 4);
-  CHECK(entry->segment_base_offset == 9);
-  CHECK(entry->end_offset == 10);
+  const auto entry = Must(fixture.partition->maintenance().SyncForCheckpoint(4));
+  CHECK(entry.log_start_offset == 4);
+  CHECK(entry.segment_base_offset == 9);
+  CHECK(entry.end_offset == 10);
   CHECK(fixture.partition->log_start_offset() == 0);
   CHECK(fixture.Read(fixture.partition.get()) == Values(10, 1000));
 
@@ -132,16 +132,15 @@ TEST_CASE("removing segments emits one kRetained event with the bytes removed", 
 TEST_CASE("deleting all records removes the partition's files, and offsets do not restart at 0",
           "[partition]") {
   RetentionFixture fixture;
-  const auto entry = fixture.Advance(10);
-  REQUIRE(entry.ok());
-  CHECK(entry->log_start_offset == 10);
-  CHECK(entry->segment_base_offset == -1);
-  CHECK(entry->position == 0);
-  CHECK(entry->end_offset == 10);
+  const auto entry = Must(fixture.Advance(10));
+  CHECK(entry.log_start_offset == 10);
+  CHECK(entry.segment_base_offset == -1);
+  CHECK(entry.position == 0);
+  CHECK(entry.end_offset == 10);
   CHECK(fixture.Files().empty());
   CHECK(fixture.ReadAt(10).ok());
   CHECK(ReasonOf(fixture.ReadAt(9)) == ErrorReason::kBelowLogStart);
-  CHECK(*fixture.partition->maintenance().SyncForCheckpoint(0) == *entry);
+  CHECK(*fixture.partition->maintenance().SyncForCheckpoint(0) == entry);
 
   fixture.Append(2);
   CHECK(fixture.Exists(fixture.SegmentFile(0, 10)));
@@ -151,9 +150,8 @@ TEST_CASE("deleting all records removes the partition's files, and offsets do no
 
 TEST_CASE("records appended while the earlier records are being deleted are kept", "[partition]") {
   RetentionFixture fixture;
-  const auto entry = fixture.partition->maintenance().SyncForCheckpoint(10);
-  REQUIRE(entry.ok());
-  CHECK(entry->segment_base_offset == -1);
+  const auto entry = Must(fixture.partition->maintenance().SyncForCheckpoint(10));
+  CHECK(entry.segment_base_offset == -1);
   fixture.Append(1);
   fixture.partition->SetLogStart(10);
   REQUIRE(fixture.partition->maintenance().RemoveBelowLogStart().ok());
@@ -165,11 +163,10 @@ TEST_CASE("the segment that contains the log start offset is kept and checkpoint
           "[partition][rule:R12]") {
   RetentionFixture fixture;
   fixture.Append(1);  // goes to segment 9
-  const auto entry = fixture.Advance(10);
-  REQUIRE(entry.ok());
-  CHECK(entry->log_start_offset == 10);
-  CHECK(entry->segment_base_offset == 9);
-  CHECK(entry->end_offset == 11);
+  const auto entry = Must(fixture.Advance(10));
+  CHECK(entry.log_start_offset == 10);
+  CHECK(entry.segment_base_offset == 9);
+  CHECK(entry.end_offset == 11);
   CHECK(fixture.Files() == std::vector<std::string>{"00000000000000000009.log"});
   CHECK(fixture.Read(fixture.partition.get(), 10) == Values(1, 1000, 10));
 }
@@ -238,9 +235,8 @@ TEST_CASE("a timestamp lookup ignores records below the log start offset", "[par
   for (std::size_t i = 0; i < records.size(); ++i) {
     records[i].timestamp = absl::FromUnixMillis(timestamps_ms[i]);
   }
-  const auto ticket = partition->Append(records, fixture.time.Now());
-  REQUIRE(ticket.ok());
-  REQUIRE(fixture.Await({partition, *ticket}).ok());
+  const auto ticket = Must(partition->Append(records, fixture.time.Now()));
+  REQUIRE(fixture.Await({partition, ticket}).ok());
   REQUIRE(partition->SealAll().ok());
   CHECK(partition->OffsetForTimestamp(50).value() == 0);
   REQUIRE(partition->maintenance().SyncForCheckpoint(2).ok());

@@ -5,6 +5,7 @@
 
 #include "partition/segment_maintenance.h"
 #include "support/catch.h"
+#include "support/must.h"
 #include "support/partition_fixture.h"
 
 namespace eventlog::test {
@@ -52,10 +53,9 @@ TEST_CASE("a record in a memory partition is visible immediately and is never jo
   PartitionFixture fixture;
   const auto partition = fixture.Make(0, fixture.Config(Acknowledgement::kMemory));
   fixture.disk.ResetCounts();
-  const auto staged = fixture.StartAppend(partition, Values(3));
-  REQUIRE(staged.ok());
+  const auto staged = Must(fixture.StartAppend(partition, Values(3)));
   CHECK(fixture.Read(partition.get()) == Values(3));
-  REQUIRE(fixture.Await(*staged).ok());
+  REQUIRE(fixture.Await(staged).ok());
   CHECK(fixture.disk.Count("WriteAt") == 0);
 }
 
@@ -89,12 +89,11 @@ TEST_CASE("batches close at batch_bytes and are written to the segment only when
   PartitionConfig config;
   config.batch_bytes = 1000;
   const auto partition = fixture.Make(0, config);
-  const auto staged = fixture.StartAppend(partition, Values(25, 200));
-  REQUIRE(staged.ok());
+  const auto staged = Must(fixture.StartAppend(partition, Values(25, 200)));
   CHECK(partition->has_closed_batches());
   REQUIRE(partition->WriteClosedBatches(/*wait=*/true).ok());
   CHECK(partition->bytes() == 0);  // the records are not durable yet
-  REQUIRE(fixture.Await(*staged).ok());
+  REQUIRE(fixture.Await(staged).ok());
   CHECK(partition->bytes() > 0);
   CHECK_FALSE(fixture.Exists(fixture.SegmentFile(0, 4)));
   CHECK(fixture.Read(partition.get()) == Values(25, 200));
@@ -112,11 +111,10 @@ TEST_CASE("SealAll writes all records to the segment, and the checkpoint entry c
   REQUIRE(partition->SealAll().ok());
   CHECK(partition->high_watermark() == 7);
   REQUIRE(fixture.Await(*staged).ok());
-  const auto checkpoint = partition->maintenance().SyncForCheckpoint(0);
-  REQUIRE(checkpoint.ok());
-  CHECK(checkpoint->segment_base_offset == 0);
-  CHECK(checkpoint->end_offset == 7);
-  CHECK(checkpoint->position == partition->bytes());
+  const auto checkpoint = Must(partition->maintenance().SyncForCheckpoint(0));
+  CHECK(checkpoint.segment_base_offset == 0);
+  CHECK(checkpoint.end_offset == 7);
+  CHECK(checkpoint.position == partition->bytes());
   CHECK(fixture.Read(partition.get()) == Values(7));
   REQUIRE(partition->SealAll().ok());
 }
@@ -237,10 +235,9 @@ TEST_CASE("if the journal cannot grow, pending appends are rolled back and store
   CHECK(second->appended.IsRolledBack());
   CHECK_FALSE(partition->IsAcknowledged(second->appended));
   // The offsets are reused immediately, but the second caller still gets its error.
-  const auto third = fixture.StartAppend(partition, Values(1));
-  REQUIRE(third.ok());
-  CHECK(third->appended.first_offset == 3);
-  REQUIRE(fixture.Await(*third).ok());
+  const auto third = Must(fixture.StartAppend(partition, Values(1)));
+  CHECK(third.appended.first_offset == 3);
+  REQUIRE(fixture.Await(third).ok());
   CHECK(partition->high_watermark() == 4);
   CHECK(internal::IsDiskFull(fixture.Await(*second)));
   fixture.disk.Heal();
@@ -355,9 +352,8 @@ TEST_CASE("ReopenFromMemory keeps acknowledged records and drops the rest",
   CHECK(ReasonOf(fixture.Append(partition, Values(3))) == ErrorReason::kPoisoned);
   CHECK(fixture.Read(partition.get()) == Values(4));
   fixture.disk.Heal();
-  const auto checkpoint = partition->ReopenFromMemory(7);
-  REQUIRE(checkpoint.ok());
-  CHECK(checkpoint->end_offset == 4);
+  const auto checkpoint = Must(partition->ReopenFromMemory(7));
+  CHECK(checkpoint.end_offset == 4);
   CHECK(partition->leader_epoch() == 7);
   fixture.health.Clear();
   REQUIRE(fixture.journal.Start(fixture.log_id, 2).ok());
@@ -394,10 +390,9 @@ TEST_CASE("a deleted partition rejects both waiting and new appends", "[partitio
   const auto partition = fixture.Make(0, fixture.Config(acknowledgement));
   REQUIRE(fixture.Append(partition, Values(2)).ok());
   REQUIRE(partition->SealAll().ok());
-  const auto waiting = fixture.StartAppend(partition, Values(2));
-  REQUIRE(waiting.ok());
+  const auto waiting = Must(fixture.StartAppend(partition, Values(2)));
   REQUIRE(partition->Delete().ok());
-  CHECK(ReasonOf(fixture.Await(*waiting)) == ErrorReason::kUnknownTopic);
+  CHECK(ReasonOf(fixture.Await(waiting)) == ErrorReason::kUnknownTopic);
   CHECK(ReasonOf(fixture.Append(partition, Values(1))) == ErrorReason::kUnknownTopic);
   CHECK_FALSE(fixture.Exists(fixture.SegmentFile(0, 0)));
   CHECK(absl::IsNotFound(fixture.memory.List(fixture.Name(0).directory).status()));
@@ -529,15 +524,14 @@ TEST_CASE("a bulk write fails with kPoisoned if a concurrent checkpoint's fsync 
   const auto partition = fixture.Make(0);
   REQUIRE(fixture.Append(partition, Values(1)).ok());
   REQUIRE(partition->SealAll().ok());
-  const auto staged = fixture.StartAppend(partition, Values(10, kBulk / 8));
-  REQUIRE(staged.ok());
+  const auto staged = Must(fixture.StartAppend(partition, Values(10, kBulk / 8)));
   absl::Status bulk;
   std::thread bulk_writer;
   int syncs = 0;
   fixture.disk.Intercept([&](const FaultFileSystem::Call& call) {
     if (call.name != "SyncDirectory" || ++syncs > 1) return absl::OkStatus();
-    bulk_writer = std::thread([&] { bulk = fixture.Await(*staged); });
-    while (!partition->IsResolved(staged->appended)) std::this_thread::yield();  // until it starts
+    bulk_writer = std::thread([&] { bulk = fixture.Await(staged); });
+    while (!partition->IsResolved(staged.appended)) std::this_thread::yield();  // until it starts
     return absl::InternalError("broken");
   });
   CHECK(ReasonOf(partition->maintenance().SyncForCheckpoint(0).status()) == ErrorReason::kPoisoned);
@@ -592,8 +586,7 @@ TEST_CASE("a partition of a poisoned log accepts no appends and performs no I/O"
   const auto partition = fixture.Make(0, config);
   REQUIRE(fixture.Append(partition, Values(5)).ok());
   REQUIRE(partition->SealAll().ok());
-  const auto staged = fixture.StartAppend(partition, Values(5, 400));
-  REQUIRE(staged.ok());
+  const auto staged = Must(fixture.StartAppend(partition, Values(5, 400)));
   REQUIRE(partition->has_closed_batches());
   static_cast<void>(
       fixture.health.Poison(internal::Health::Failure::kSegment, absl::InternalError("broken")));
@@ -604,22 +597,20 @@ TEST_CASE("a partition of a poisoned log accepts no appends and performs no I/O"
   bool held = false;
   CHECK(ReasonOf(partition->HoldForAtomicWrite(true, &held)) == ErrorReason::kPoisoned);
   CHECK(fixture.disk.Count() == 0);
-  CHECK(ReasonOf(fixture.Await(*staged)) == ErrorReason::kPoisoned);
+  CHECK(ReasonOf(fixture.Await(staged)) == ErrorReason::kPoisoned);
 }
 
 TEST_CASE("the records that ReopenFromMemory writes are durable", "[partition]") {
   PartitionFixture fixture;
   const auto partition = fixture.Make(0);
   REQUIRE(fixture.Append(partition, Values(4)).ok());
-  const auto checkpoint = partition->ReopenFromMemory(2);
-  REQUIRE(checkpoint.ok());
+  const auto checkpoint = Must(partition->ReopenFromMemory(2));
   fixture.memory.CutPower();
   internal::PartitionRecoveryInput input = fixture.RecoveryInput(0);
-  input.checkpoint = *checkpoint;
+  input.checkpoint = checkpoint;
   input.frames.clear();  // the journal is not consulted
-  auto recovered = internal::RecoverPartition(input);
-  REQUIRE(recovered.ok());
-  CHECK(fixture.ReadRecovered(0, *std::move(recovered)) == Values(4));
+  auto recovered = Must(internal::RecoverPartition(input));
+  CHECK(fixture.ReadRecovered(0, std::move(recovered)) == Values(4));
 }
 
 TEST_CASE("reading an offset below the high watermark that no segment contains reports data loss",

@@ -4,6 +4,7 @@
 #include "format/preamble.h"
 #include "format/segment_header.h"
 #include "support/catch.h"
+#include "support/must.h"
 #include "support/partition_fixture.h"
 
 namespace eventlog::test {
@@ -371,10 +372,9 @@ TEST_CASE("a repair that truncates above the log start offset keeps the earlier 
   REQUIRE(fixture.Repair(RecoveryMode::kTruncate).ok());
   CHECK(fixture.proven.segment_base_offset == 0);
   CHECK(fixture.proven.end_offset == 10);
-  const auto result = fixture.Recover();
-  REQUIRE(result.ok());
-  CHECK(result->partition.log_start_offset == 5);
-  CHECK(result->partition.end_offset == 10);
+  const auto result = Must(fixture.Recover());
+  CHECK(result.partition.log_start_offset == 5);
+  CHECK(result.partition.end_offset == 10);
 }
 
 TEST_CASE("if a repair truncates below the log start offset, the partition resumes at log start",
@@ -385,10 +385,9 @@ TEST_CASE("if a repair truncates below the log start offset, the partition resum
   REQUIRE(fixture.Repair(RecoveryMode::kTruncate).ok());
   CHECK(fixture.proven.segment_base_offset == -1);
   CHECK(fixture.proven.end_offset == 15);
-  const auto result = fixture.Recover();
-  REQUIRE(result.ok());
-  CHECK(result->partition.log_start_offset == 15);
-  CHECK(result->partition.segments.empty());
+  const auto result = Must(fixture.Recover());
+  CHECK(result.partition.log_start_offset == 15);
+  CHECK(result.partition.segments.empty());
   CHECK_FALSE(fixture.Exists(fixture.SegmentFile(0, 0)));
 }
 

@@ -8,6 +8,7 @@
 #include "format/transactions.h"
 #include "segment/segment_scan.h"
 #include "support/catch.h"
+#include "support/must.h"
 #include "support/partition_fixture.h"
 
 namespace eventlog::test {
@@ -110,25 +111,22 @@ struct RewriteFixture : PartitionFixture {
   // Rewrites the sources and describes the result, which becomes the only source of the next
   // rewrite.
   std::vector<std::string> Rewritten(int64_t step_bytes = 1 << 30) {
-    const auto segment = Rewrite(step_bytes);
-    INFO(segment.status());
-    REQUIRE(segment.ok());
-    const std::string path = (*segment)->path();
+    const auto segment = Must(Rewrite(step_bytes));
+    const std::string path = (segment)->path();
     REQUIRE(internal::DurableRename(&disk, path + ".tmp", path).ok());
     batches.clear();
-    auto file = files.Open(path);
-    REQUIRE(file.ok());
+    auto file = Must(files.Open(path));
     const auto scan = internal::ScanSegment(
-        file->get(), path, TestIdentity().Seed(), internal::kSegmentHeaderBytes,
-        (*segment)->base_offset(), INT32_MAX, /*allow_gaps=*/false, [&](const auto& batch) {
+        file.get(), path, TestIdentity().Seed(), internal::kSegmentHeaderBytes,
+        (segment)->base_offset(), INT32_MAX, /*allow_gaps=*/false, [&](const auto& batch) {
           batches.push_back(batch);
           return absl::OkStatus();
         });
     REQUIRE(scan.ok());
     CHECK(scan->stopped.ok());
-    CHECK(scan->next_offset == (*segment)->name().end_offset);
-    CHECK((*segment)->CreatedMs().value() == 77);
-    sources = {{*segment}};
+    CHECK(scan->next_offset == (segment)->name().end_offset);
+    CHECK((segment)->CreatedMs().value() == 77);
+    sources = {{segment}};
     std::vector<std::string> described;
     for (const auto& batch : batches) described.push_back(Describe(batch));
     return described;

@@ -6,6 +6,7 @@
 
 #include "core/segment/segment_fixture.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
@@ -23,16 +24,15 @@ struct History {
   int64_t next_offset = 0;
 
   void AddSegment(const std::vector<std::string>& keys) {
-    const auto segment = Segment::Create(&fixture.files, {"/p", TestIdentity(), next_offset}, 1, 0);
-    REQUIRE(segment.ok());
+    const auto segment =
+        Must(Segment::Create(&fixture.files, {"/p", TestIdentity(), next_offset}, 1, 0));
     superseded.emplace_back();
     uint32_t delta = 0;
     for (const std::string& key : keys) {
       SimpleRecord record = {.key = key};
       record.has_key = !key.empty();
-      SegmentFixture::Append(
-          segment->get(),
-          MakeBatch(TestIdentity(), {.base_offset = next_offset++, .records = {record}}));
+      SegmentFixture::Append(segment.get(), MakeBatch(TestIdentity(), {.base_offset = next_offset++,
+                                                                       .records = {record}}));
       if (record.has_key) {
         const auto older = newest.find(key);
         if (older != newest.end()) superseded[older->second.first].push_back(older->second.second);
@@ -40,14 +40,13 @@ struct History {
       }
       ++delta;
     }
-    segments.push_back(*segment);
+    segments.push_back(segment);
   }
   void CheckFound(const SupersededRecords& found) {
     for (std::size_t i = 0; i < segments.size(); ++i) {
       std::sort(superseded[i].begin(), superseded[i].end());
-      const auto offsets = found.OffsetsOf(i);
-      REQUIRE(offsets.ok());
-      REQUIRE(*offsets == superseded[i]);
+      const auto offsets = Must(found.OffsetsOf(i));
+      REQUIRE(offsets == superseded[i]);
       REQUIRE(found.CountSuperseded(i) == std::ssize(superseded[i]));
       REQUIRE(found.CountKept(i) + found.CountSuperseded(i) ==
               *segments[i]->Keys()->CountEntries());
@@ -60,9 +59,8 @@ const internal::Transactions kNoTransactions;
 SupersededRecords FindAll(const Segments& segments, int64_t max_entries = 1 << 20) {
   SupersededRecords found(segments, &kNoTransactions);
   for (;;) {
-    const auto done = found.Find(max_entries);
-    REQUIRE(done.ok());
-    if (*done) return found;
+    const auto done = Must(found.Find(max_entries));
+    if (done) return found;
   }
 }
 

@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "support/catch.h"
+#include "support/must.h"
 #include "support/partition_fixture.h"
 
 namespace eventlog::test {
@@ -89,9 +90,8 @@ TEST_CASE("the frames collected from a tail are contiguous", "[partition]") {
     tail.Collect(1, 0, internal::kFullGroupBytes, &group);
     CHECK(tail.uncollected_bytes() == 0);
     const std::string bytes(group.Finish(1, 1, 0, log_id));
-    const auto decoded = internal::DecodeGroup(bytes, 1, log_id);
-    REQUIRE(decoded.ok());
-    for (const auto& frame : decoded->frames) {
+    const auto decoded = Must(internal::DecodeGroup(bytes, 1, log_id));
+    for (const auto& frame : decoded.frames) {
       CHECK(frame.first_offset == expected);
       expected = frame.end_offset();
     }
@@ -130,10 +130,9 @@ TEST_CASE("Tail::CollectAgain re-journals exactly the records that were journale
   tail.CollectAgain(1, 0, &group);
   CHECK(static_cast<int64_t>(group.bytes()) - before <= tail.collected_bytes());
   const std::string bytes(group.Finish(1, 1, 0, log_id));
-  const auto decoded = internal::DecodeGroup(bytes, 1, log_id);
-  REQUIRE(decoded.ok());
+  const auto decoded = Must(internal::DecodeGroup(bytes, 1, log_id));
   int64_t expected = 0;
-  for (const auto& frame : decoded->frames) {
+  for (const auto& frame : decoded.frames) {
     CHECK(frame.first_offset == expected);
     CHECK(frame.batch_base_offset == expected);
     expected = frame.end_offset();

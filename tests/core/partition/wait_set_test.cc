@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::internal {
 namespace {
@@ -15,10 +16,9 @@ bool IsReadable(int fd) {
 }
 
 TEST_CASE("an Event's file descriptor is readable while the event is set", "[partition]") {
-  auto created = EventFd::Create();
-  REQUIRE(created.ok());
-  const int fd = created->fd();
-  Event event(*std::move(created));
+  auto created = test::Must(EventFd::Create());
+  const int fd = created.fd();
+  Event event(std::move(created));
   CHECK_FALSE(IsReadable(fd));
   event.Set();
   event.Set();
@@ -34,10 +34,9 @@ TEST_CASE("an Event's file descriptor is readable while the event is set", "[par
 
 TEST_CASE("an event registered with several wait sets is notified by each until unregistered",
           "[partition]") {
-  auto created = EventFd::Create();
-  REQUIRE(created.ok());
-  const int fd = created->fd();
-  Event event(*std::move(created));
+  auto created = test::Must(EventFd::Create());
+  const int fd = created.fd();
+  Event event(std::move(created));
   Mutex mutexes[2];
   WaitSet sets[] = {WaitSet(&mutexes[0]), WaitSet(&mutexes[1])};
   {
@@ -53,10 +52,9 @@ TEST_CASE("an event registered with several wait sets is notified by each until 
 }
 
 TEST_CASE("an abandoned WaitRegistration does not unregister its event", "[partition]") {
-  auto created = EventFd::Create();
-  REQUIRE(created.ok());
-  const int fd = created->fd();
-  Event event(*std::move(created));
+  auto created = test::Must(EventFd::Create());
+  const int fd = created.fd();
+  Event event(std::move(created));
   Mutex mutex;
   WaitSet set(&mutex);
   {

@@ -9,6 +9,7 @@
 #include "core/segment/segment_fixture.h"
 #include "io/durable_file.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
@@ -176,10 +177,9 @@ TEST_CASE("a key index of an older version is used without being rebuilt", "[seg
   const auto segment = fixture.Adopt(MakeRandomBatches(&random, 2000, 300, &places), true);
   REQUIRE(segment->Keys()->Prepare().ok());
   const std::string today = *internal::ReadWholeFile(&fixture.memory, kIndexPath, 1 << 20);
-  const auto index = internal::DecodeKeyIndexFile(today, fixture.seed);
-  REQUIRE(index.ok());
-  const std::string old = internal::EncodeOldKeyIndex(GENERATE(as<uint16_t>{}, 1, 2), index->header,
-                                                      index->entries, fixture.seed);
+  const auto index = Must(internal::DecodeKeyIndexFile(today, fixture.seed));
+  const std::string old = internal::EncodeOldKeyIndex(GENERATE(as<uint16_t>{}, 1, 2), index.header,
+                                                      index.entries, fixture.seed);
   REQUIRE(internal::ReplaceFile(&fixture.memory, kIndexPath, [&](File* file) {
             return file->WriteAt(0, {old});
           }).ok());
@@ -201,10 +201,9 @@ TEST_CASE("a key index cursor returns all entries in order", "[segment]") {
     KeyIndex::Cursor cursor(segment->Keys(), pages);
     std::vector<KeyEntry> entries;
     for (;;) {
-      const auto next = cursor.Next();
-      REQUIRE(next.ok());
-      if (next->empty()) break;
-      entries.insert(entries.end(), next->begin(), next->end());
+      const auto next = Must(cursor.Next());
+      if (next.empty()) break;
+      entries.insert(entries.end(), next.begin(), next.end());
     }
     CHECK(static_cast<int64_t>(entries.size()) == *segment->Keys()->CountEntries());
     CHECK(std::adjacent_find(entries.begin(), entries.end(),

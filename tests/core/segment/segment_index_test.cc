@@ -3,6 +3,7 @@
 #include "core/segment/segment_fixture.h"
 #include "eventlog/status_macros.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
@@ -76,14 +77,13 @@ TEST_CASE("a saved SegmentIndex returns the same results after loading", "[segme
     const SegmentIndex index = MakeIndex(batches, [](int i) { return int64_t{i % 150}; });
     const int64_t end = kSegmentHeaderBytes + 1000 * batches;
     REQUIRE(index.Save(&fixture.memory, "/p", end, fixture.seed).ok());
-    const auto loaded = SegmentIndex::Load(&fixture.memory, "/p", 100, end, fixture.seed);
-    REQUIRE(loaded.ok());
-    CHECK(loaded->max_timestamp_ms() == index.max_timestamp_ms());
+    const auto loaded = Must(SegmentIndex::Load(&fixture.memory, "/p", 100, end, fixture.seed));
+    CHECK(loaded.max_timestamp_ms() == index.max_timestamp_ms());
     for (int64_t offset = 90; offset < 2110; ++offset) {
-      REQUIRE(loaded->FindOffset(offset, 1) == index.FindOffset(offset, 1));
+      REQUIRE(loaded.FindOffset(offset, 1) == index.FindOffset(offset, 1));
     }
     for (int64_t wanted_ms = -1; wanted_ms <= index.max_timestamp_ms(); ++wanted_ms) {
-      REQUIRE(loaded->FindTimestamp(wanted_ms) == index.FindTimestamp(wanted_ms));
+      REQUIRE(loaded.FindTimestamp(wanted_ms) == index.FindTimestamp(wanted_ms));
     }
   }
 }
@@ -127,12 +127,11 @@ TEST_CASE("a rebuilt SegmentIndex equals one that was built incrementally", "[se
   for (std::size_t i = 0; i < batches.size(); ++i) {
     built.Add(batches[i].header, Positions(batches)[i]);
   }
-  const auto rebuilt = Rebuild(fixture.OpenFile().get(), fixture.seed, end);
-  REQUIRE(rebuilt.ok());
-  CHECK(rebuilt->max_timestamp_ms() == built.max_timestamp_ms());
+  const auto rebuilt = Must(Rebuild(fixture.OpenFile().get(), fixture.seed, end));
+  CHECK(rebuilt.max_timestamp_ms() == built.max_timestamp_ms());
   for (int64_t offset = 0; offset < 2100; ++offset) {
-    REQUIRE(rebuilt->FindOffset(offset, 1) == built.FindOffset(offset, 1));
-    REQUIRE(rebuilt->FindTimestamp(offset) == built.FindTimestamp(offset));
+    REQUIRE(rebuilt.FindOffset(offset, 1) == built.FindOffset(offset, 1));
+    REQUIRE(rebuilt.FindTimestamp(offset) == built.FindTimestamp(offset));
   }
   REQUIRE(built.FindOffset(2099, 1) > end - 2 * SegmentIndex::kIntervalBytes);
 }
@@ -144,14 +143,13 @@ TEST_CASE("SegmentIndex::Scan skips corrupt batches and continues after them", "
   const int64_t end = fixture.WriteFile(batches);
   fixture.Flip(fixture.path, positions[100] + 8);
   fixture.Flip(fixture.path, positions[200] + 100);
-  const auto rebuilt = Rebuild(fixture.OpenFile().get(), fixture.seed, end);
-  REQUIRE(rebuilt.ok());
+  const auto rebuilt = Must(Rebuild(fixture.OpenFile().get(), fixture.seed, end));
   // The corrupt batch may contain any timestamp, so no lookup may skip it.
-  CHECK(rebuilt->max_timestamp_ms() == INT64_MAX);
-  CHECK(rebuilt->FindTimestamp(2099) <= 700);
-  CHECK(rebuilt->FindOffset(2099, 1) > end - 2 * SegmentIndex::kIntervalBytes);
+  CHECK(rebuilt.max_timestamp_ms() == INT64_MAX);
+  CHECK(rebuilt.FindTimestamp(2099) <= 700);
+  CHECK(rebuilt.FindOffset(2099, 1) > end - 2 * SegmentIndex::kIntervalBytes);
   for (const int64_t damaged : {100, 200}) {
-    CHECK(rebuilt->FindOffset(damaged * 7 + 6, 1) < positions[static_cast<std::size_t>(damaged)]);
+    CHECK(rebuilt.FindOffset(damaged * 7 + 6, 1) < positions[static_cast<std::size_t>(damaged)]);
   }
 }
 
@@ -162,9 +160,8 @@ TEST_CASE("SegmentIndex::Scan treats a batch with overlapping offsets as corrupt
                                             MakeCountedBatch(TestIdentity(), 10, 10)};
   const int64_t end = fixture.WriteFile(batches);
   const auto file = fixture.OpenFile();
-  const auto rebuilt = Rebuild(file.get(), fixture.seed, end);
-  REQUIRE(rebuilt.ok());
-  CHECK(rebuilt->max_timestamp_ms() == INT64_MAX);
+  const auto rebuilt = Must(Rebuild(file.get(), fixture.seed, end));
+  CHECK(rebuilt.max_timestamp_ms() == INT64_MAX);
   fixture.disk.FailAll("ReadAt", FaultFileSystem::Fault::kIoError);
   CHECK(absl::IsInternal(Rebuild(file.get(), fixture.seed, end).status()));
 }

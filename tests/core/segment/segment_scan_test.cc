@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "core/segment/segment_fixture.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
@@ -16,10 +17,9 @@ using internal::StoredBatch;
 constexpr int32_t kMaxEpoch = 5;
 
 ScanResult Scan(SegmentFixture* fixture, bool allow_gaps = false) {
-  const auto result = ScanSegment(fixture->OpenFile().get(), "the/file", fixture->seed,
-                                  kSegmentHeaderBytes, 0, kMaxEpoch, allow_gaps);
-  REQUIRE(result.ok());
-  return *result;
+  const auto result = Must(ScanSegment(fixture->OpenFile().get(), "the/file", fixture->seed,
+                                       kSegmentHeaderBytes, 0, kMaxEpoch, allow_gaps));
+  return result;
 }
 
 SealedBatch OfEpoch(int64_t base_offset, int32_t leader_epoch) {
@@ -32,10 +32,9 @@ TEST_CASE("ReadSegmentHeader returns the partition identity and rejects a corrup
           "[segment]") {
   SegmentFixture fixture;
   fixture.WriteFile({});
-  const auto header = ReadSegmentHeader(fixture.OpenFile().get());
-  REQUIRE(header.ok());
-  CHECK(header->identity == fixture.place.identity);
-  CHECK(header->created_ms == 1);
+  const auto header = Must(ReadSegmentHeader(fixture.OpenFile().get()));
+  CHECK(header.identity == fixture.place.identity);
+  CHECK(header.created_ms == 1);
   fixture.Flip(fixture.path, 30);
   CHECK(ReasonOf(ReadSegmentHeader(fixture.OpenFile().get()).status()) ==
         ErrorReason::kCorruptData);
@@ -73,9 +72,8 @@ TEST_CASE("ScanSegment fetches many batches with one read call", "[segment]") {
   const int64_t end = fixture.WriteFile(batches);
   const auto file = fixture.OpenFile();
   const auto result =
-      ScanSegment(file.get(), "f", fixture.seed, kSegmentHeaderBytes, 0, kMaxEpoch, false);
-  REQUIRE(result.ok());
-  CHECK(result->end_position == end);
+      Must(ScanSegment(file.get(), "f", fixture.seed, kSegmentHeaderBytes, 0, kMaxEpoch, false));
+  CHECK(result.end_position == end);
   constexpr int64_t kGrowingReads = 8;  // from 8 KiB to 1 MiB
   CHECK(fixture.disk.Count("ReadAt") <= kGrowingReads + end / (1 << 20) + 1);
 }

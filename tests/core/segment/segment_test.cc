@@ -6,6 +6,7 @@
 #include "core/segment/segment_fixture.h"
 #include "segment/segment_scan.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
@@ -35,19 +36,17 @@ TEST_CASE("a new segment has its header and room for the first batch", "[segment
                                                 {65481, 128 << 10},
                                                 {10 << 20, 16 << 20},
                                                 {20 << 20, (20 << 20) + kSegmentHeaderBytes}}) {
-    const auto segment = Segment::Create(&fixture.files, fixture.place, 1234, first_bytes);
-    REQUIRE(segment.ok());
-    CHECK((*segment)->path() == internal::SegmentPath("/p", 30));
-    CHECK((*segment)->base_offset() == 30);
-    CHECK((*segment)->next_offset() == 30);
-    CHECK((*segment)->end_position() == kSegmentHeaderBytes);
-    const auto file = fixture.OpenFile((*segment)->path());
+    const auto segment = Must(Segment::Create(&fixture.files, fixture.place, 1234, first_bytes));
+    CHECK((segment)->path() == internal::SegmentPath("/p", 30));
+    CHECK((segment)->base_offset() == 30);
+    CHECK((segment)->next_offset() == 30);
+    CHECK((segment)->end_position() == kSegmentHeaderBytes);
+    const auto file = fixture.OpenFile((segment)->path());
     CHECK(file->Size().value() == file_bytes);
-    const auto header = internal::ReadSegmentHeader(file.get());
-    REQUIRE(header.ok());
-    CHECK(*header == internal::SegmentHeader{fixture.place.identity, 30, 1234});
-    CHECK(fixture.files.IsDirty((*segment)->path()));
-    REQUIRE((*segment)->Remove().ok());
+    const auto header = Must(internal::ReadSegmentHeader(file.get()));
+    CHECK(header == internal::SegmentHeader{fixture.place.identity, 30, 1234});
+    CHECK(fixture.files.IsDirty((segment)->path()));
+    REQUIRE((segment)->Remove().ok());
   }
 }
 
@@ -93,13 +92,12 @@ TEST_CASE("a segment allocates only the bytes it needs if preallocating more hit
           "[segment]") {
   SegmentFixture fixture;
   fixture.disk.FailNext("Allocate", FaultFileSystem::Fault::kDiskFull);
-  const auto segment = Segment::Create(&fixture.files, fixture.place, 1, 500);
-  REQUIRE(segment.ok());
+  const auto segment = Must(Segment::Create(&fixture.files, fixture.place, 1, 500));
   CHECK(fixture.OpenFile()->Size().value() == kSegmentHeaderBytes + 500);
   fixture.disk.FailNext("Allocate", FaultFileSystem::Fault::kDiskFull);
-  REQUIRE((*segment)->Reserve(700).ok());
+  REQUIRE((segment)->Reserve(700).ok());
   CHECK(fixture.OpenFile()->Size().value() == kSegmentHeaderBytes + 700);
-  REQUIRE((*segment)->Reserve(701).ok());
+  REQUIRE((segment)->Reserve(701).ok());
   CHECK(fixture.OpenFile()->Size().value() > 64 << 10);
 }
 

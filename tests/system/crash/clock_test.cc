@@ -9,6 +9,7 @@
 #include "eventlog/testing/manual_clock.h"
 #include "support/catch.h"
 #include "support/lab/simulated_disk.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
@@ -22,13 +23,10 @@ struct JumpingLog {
   void Open() {
     topic = Topic();
     log = Log();
-    auto opened = Log::Open({.directory = "log", .clock = &clock, .file_system = disk.get()});
-    INFO(opened.status());
-    REQUIRE(opened.ok());
-    log = *std::move(opened);
-    auto made = log.OpenTopic("t", topic_options);
-    REQUIRE(made.ok());
-    topic = *std::move(made);
+    auto opened = Must(Log::Open({.directory = "log", .clock = &clock, .file_system = disk.get()}));
+    log = std::move(opened);
+    auto made = Must(log.OpenTopic("t", topic_options));
+    topic = std::move(made);
   }
   void Reopen(bool killed) {
     if (killed) {
@@ -45,10 +43,8 @@ struct JumpingLog {
   void Append(int count, std::optional<absl::Time> timestamp = {}) {
     for (int i = 0; i < count; ++i) {
       const auto appended =
-          topic.Append({.value = std::string(8'000, 'v'), .timestamp = timestamp});
-      INFO(appended.status());
-      REQUIRE(appended.ok());
-      timestamps.push_back(appended->timestamp);
+          Must(topic.Append({.value = std::string(8'000, 'v'), .timestamp = timestamp}));
+      timestamps.push_back(appended.timestamp);
     }
   }
   void Maintain(absl::Duration later) {
@@ -144,20 +140,18 @@ TEST_CASE("committed offsets and checkpoints are unaffected by clock jumps", "[c
   const bool killed = GENERATE(true, false);
   for (const absl::Duration jump : {10 * kYear, -11 * kYear, -40 * kYear, 8000 * kYear}) {
     log.Append(2);
-    auto consumer = log.log.NewConsumer({.group = "g", .topics = {"t"}});
-    REQUIRE(consumer.ok());
+    auto consumer = Must(log.log.NewConsumer({.group = "g", .topics = {"t"}}));
     ConsumerRecords records;
-    REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+    REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
     CHECK(records.size() == 2);
     log.Jump(jump);
-    REQUIRE(consumer->Commit().ok());
+    REQUIRE(consumer.Commit().ok());
     log.Maintain(absl::Minutes(2));
-    REQUIRE(consumer->Close().ok());
+    REQUIRE(consumer.Close().ok());
     log.Reopen(killed);
-    const auto committed = log.log.CommittedOffsets("g");
-    REQUIRE(committed.ok());
-    REQUIRE(committed->size() == 1);
-    CHECK(committed->at(0).offset == log.end());
+    const auto committed = Must(log.log.CommittedOffsets("g"));
+    REQUIRE(committed.size() == 1);
+    CHECK(committed.at(0).offset == log.end());
   }
 }
 

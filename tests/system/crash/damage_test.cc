@@ -14,6 +14,7 @@
 #include "support/environment.h"
 #include "support/lab/damage_verifier.h"
 #include "support/lab/damaged_log.h"
+#include "support/must.h"
 
 namespace eventlog::test {
 namespace {
@@ -179,22 +180,20 @@ TEST_CASE("an unreadable file causes an error, and no data is lost once it is re
       auto log = lost.log.Open(&failing, RecoveryMode::kRefuse);
       if (log.ok()) {
         for (const auto& [place, image] : lost.log.image().partitions) {
-          const auto reading = ReadPartition(&*log, place);
-          REQUIRE(reading.ok());
-          for (const auto& [offset, fingerprint] : reading->records) {
+          const auto reading = Must(ReadPartition(&*log, place));
+          for (const auto& [offset, fingerprint] : reading.records) {
             CHECK(image.At(offset) == fingerprint);
           }
-          for (const auto& [offset, error] : reading->errors) CHECK(absl::IsInternal(error));
+          for (const auto& [offset, error] : reading.errors) CHECK(absl::IsInternal(error));
         }
       } else {
         CHECK(absl::IsInternal(log.status()));
       }
     }
     failing.Heal();
-    auto healed = lost.log.Open(&failing, RecoveryMode::kRefuse);
-    REQUIRE(healed.ok());
+    auto healed = Must(lost.log.Open(&failing, RecoveryMode::kRefuse));
     DamageOutcome outcome = DamageOutcome::kRefused;
-    CHECK(VerifyDamagedLog(lost.log.image(), {}, RecoveryMode::kRefuse, &*healed, &outcome) == "");
+    CHECK(VerifyDamagedLog(lost.log.image(), {}, RecoveryMode::kRefuse, &healed, &outcome) == "");
     CHECK(outcome == DamageOutcome::kHarmless);
   }
 }
@@ -210,14 +209,12 @@ struct OlderFile {
   }
   void Open() {
     log = Log();
-    auto opened = Log::Open({.directory = "log", .clock = &clock, .file_system = &disk});
-    REQUIRE(opened.ok());
-    log = *std::move(opened);
+    auto opened = Must(Log::Open({.directory = "log", .clock = &clock, .file_system = &disk}));
+    log = std::move(opened);
   }
   void Append(const std::string& topic, int records) {
-    auto made = log.OpenTopic(topic);
-    REQUIRE(made.ok());
-    for (int i = 0; i < records; ++i) REQUIRE(made->Append({.value = "v"}).ok());
+    auto made = Must(log.OpenTopic(topic));
+    for (int i = 0; i < records; ++i) REQUIRE(made.Append({.value = "v"}).ok());
   }
   absl::Status KilledAndPutBack(const std::string& path) {
     const auto left = disk.AfterKill();

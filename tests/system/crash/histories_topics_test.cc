@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "support/catch.h"
+#include "support/must.h"
 #include "system/crash/staged_history.h"
 
 namespace eventlog::test {
@@ -33,14 +34,12 @@ TEST_CASE("a group that consumed records lost in a power loss always gets kLogTr
   REQUIRE(application.MarksOf(kPartition).high_watermark == 0);
 
   const auto told = [&](Log* log) {
-    const auto committed = log->CommittedOffsets("readers");
-    REQUIRE(committed.ok());
-    REQUIRE(committed->size() == 1);
-    CHECK(committed->front().offset == kRecords);
-    auto consumer = log->NewConsumer({.group = "readers", .topics = {kPartition.topic}});
-    REQUIRE(consumer.ok());
+    const auto committed = Must(log->CommittedOffsets("readers"));
+    REQUIRE(committed.size() == 1);
+    CHECK(committed.front().offset == kRecords);
+    auto consumer = Must(log->NewConsumer({.group = "readers", .topics = {kPartition.topic}}));
     ConsumerRecords records;
-    const absl::Status polled = consumer->Poll(absl::ZeroDuration(), &records);
+    const absl::Status polled = consumer.Poll(absl::ZeroDuration(), &records);
     CHECK(ReasonOf(polled) == ErrorReason::kLogTruncated);
     CHECK(ActualOffset(polled) == 0);
   };

@@ -79,8 +79,7 @@ class QueueCrashes {
 
  private:
   void WorkOnce(Log* log, ShareConsumer* queue, const Topic& results) {
-    ConsumerRecords job;
-    REQUIRE(queue->Poll(absl::ZeroDuration(), &job).ok());
+    const ConsumerRecords job = MustPoll(*queue);
     if (job.empty()) return;
     const std::string value(job[0].value());
     Progress& progress = progress_[value];
@@ -151,8 +150,7 @@ class QueueCrashes {
     Values taken;
     std::vector<ConsumerRecords> held;
     while (true) {
-      ConsumerRecords job;
-      REQUIRE(queue.Poll(absl::Hours(2), &job).ok());
+      ConsumerRecords job = MustPoll(queue, absl::Hours(2));
       if (job.empty()) return taken;
       CHECK(taken.emplace(job[0].value()).second);
       if (accept) REQUIRE(queue.Accept(job[0]).ok());

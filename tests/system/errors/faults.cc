@@ -224,9 +224,8 @@ void ExpectOfReopening(ObservedErrors* errors) {
   };
   const auto lose = [](Faulty* faulty) {
     const std::string segments = "log/segments/1-0/";
-    const auto names = faulty->memory.List(segments);
-    REQUIRE(names.ok());
-    for (const std::string& name : *names) REQUIRE(faulty->memory.Remove(segments + name).ok());
+    const auto names = Must(faulty->memory.List(segments));
+    for (const std::string& name : names) REQUIRE(faulty->memory.Remove(segments + name).ok());
   };
   errors->Expect("Log::Reopen", ErrorReason::kCorruptData,
                  ReopenAfter("Rename", "catalog", create, spoil));

@@ -104,9 +104,8 @@ TEST_CASE("AlterTopic adds partitions to a topic that is in use", "[scenario]") 
   CHECK(topic->partitions() == 6);
   std::set<int32_t> used;
   for (int i = 0; i < 200; ++i) {
-    const auto at = topic->Append({.key = "key-" + std::to_string(i), .value = "v"});
-    REQUIRE(at.ok());
-    used.insert(at->partition);
+    const auto at = Must(topic->Append({.key = "key-" + std::to_string(i), .value = "v"}));
+    used.insert(at.partition);
   }
   CHECK(used.size() == 6);
   Restart(&place, &log);
@@ -117,12 +116,11 @@ TEST_CASE("AlterTopic adds partitions to a topic that is in use", "[scenario]") 
   CHECK(log.CommittedOffsets("billing")->size() == 5);
   CHECK(log.CommittedOffsets("billing")->front() == Offsets{{"orders", 1, 1}}.front());
 
-  auto consumer = log.NewConsumer({.group = "billing", .topics = {"orders"}});
-  REQUIRE(consumer.ok());
+  auto consumer = Must(log.NewConsumer({.group = "billing", .topics = {"orders"}}));
   std::size_t records_seen = 0;
   ConsumerRecords records;
   do {
-    REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+    REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
     records_seen += records.size();
   } while (!records.caught_up());
   CHECK(records_seen == 200);  // all but the first, which was already committed
@@ -171,8 +169,7 @@ TEST_CASE("AlterOffsets creates and resets a group, and DeleteGroup removes it",
         Offsets{{"orders", 0, 4}, {"orders", 1, 0, -1, "note"}});
   {
     auto consumer = log.NewConsumer({.group = "billing", .topics = {"orders"}});
-    ConsumerRecords records;
-    REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+    const ConsumerRecords records = MustPoll(*consumer);
     REQUIRE_FALSE(records.empty());
     CHECK(records.begin()->offset() == 4);
   }
@@ -192,13 +189,12 @@ TEST_CASE("a group with an open consumer cannot be reset or deleted", "[scenario
   Log log = OpenLog(place.options());
   REQUIRE(log.CreateTopic("orders").ok());
   REQUIRE(log.AlterOffsets("billing", {{"orders", 0, 0}}).ok());
-  auto consumer = log.NewConsumer({.group = "billing", .topics = {"orders"}});
-  REQUIRE(consumer.ok());
+  auto consumer = Must(log.NewConsumer({.group = "billing", .topics = {"orders"}}));
   CHECK(ReasonOf(log.AlterOffsets("billing", {{"orders", 0, 0}})) == ErrorReason::kGroupActive);
   CHECK(ReasonOf(log.DeleteGroup("billing")) == ErrorReason::kGroupActive);
   CHECK(ReasonOf(log.NewConsumer({.group = "billing"}).status()) == ErrorReason::kGroupActive);
-  REQUIRE(consumer->Commit().ok());
-  REQUIRE(consumer->Close().ok());
+  REQUIRE(consumer.Commit().ok());
+  REQUIRE(consumer.Close().ok());
   CHECK(log.AlterOffsets("billing", {{"orders", 0, 0}}).ok());
   CHECK(log.DeleteGroup("billing").ok());
 }
@@ -239,13 +235,11 @@ TEST_CASE("internal topics can be consumed but not modified", "[scenario]") {
   CHECK(ReasonOf(log.DeleteTopic(own)) == ErrorReason::kReservedTopic);
   CHECK(log.DescribeTopic(own)->partitions.size() == 1);
 
-  auto consumer = log.NewConsumer({.group = "audit", .topics = {own}});
-  REQUIRE(consumer.ok());
-  ConsumerRecords records;
-  REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+  auto consumer = Must(log.NewConsumer({.group = "audit", .topics = {own}}));
+  const ConsumerRecords records = MustPoll(consumer);
   CHECK(records.size() == 1);
   // Each commit would append another record to this topic, without end.
-  CHECK(ReasonOf(consumer->Commit()) == ErrorReason::kReservedTopic);
+  CHECK(ReasonOf(consumer.Commit()) == ErrorReason::kReservedTopic);
   const absl::Status written = log.Write(WriteBatch().CommitOffsets({.group = "g"}, {{own, 0, 1}}));
   CHECK(ReasonOf(written) == ErrorReason::kReservedTopic);
   CHECK(FailedIndex(written) == 0);

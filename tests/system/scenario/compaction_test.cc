@@ -42,20 +42,17 @@ class CompactedLog {
       if (event.kind == LogEvent::Kind::kCompacted) freed_bytes += event.bytes;
     };
     log = OpenLog(std::move(options));
-    auto opened = log.OpenTopic("t", {.segment_bytes = 64 << 10,
-                                      .batch_bytes = 1 << 10,
-                                      .configs = configs_,
-                                      .cleanup_policy = CleanupPolicy::kCompact});
-    INFO(opened.status());
-    REQUIRE(opened.ok());
-    topic = *std::move(opened);
+    auto opened = Must(log.OpenTopic("t", {.segment_bytes = 64 << 10,
+                                           .batch_bytes = 1 << 10,
+                                           .configs = configs_,
+                                           .cleanup_policy = CleanupPolicy::kCompact}));
+    topic = std::move(opened);
   }
   void Append(const std::string& key, std::optional<std::string> value) {
     ProducerRecord record = {.key = key};
     if (value.has_value()) record.value = *value;
-    const auto appended = topic.Append(record);
-    REQUIRE(appended.ok());
-    all.push_back({appended->offset, key, std::move(value)});
+    const auto appended = Must(topic.Append(record));
+    all.push_back({appended.offset, key, std::move(value)});
   }
   // Appends records with random keys. About one in ten is a tombstone.
   void AppendMany(int count, unsigned keys) {
@@ -82,19 +79,12 @@ class CompactedLog {
   }
   std::vector<Kept> Read() {
     std::vector<Kept> read;
-    auto consumer = log.NewConsumer({.topics = {"t"}});
-    REQUIRE(consumer.ok());
-    ConsumerRecords records;
-    do {
-      const absl::Status polled = consumer->Poll(absl::ZeroDuration(), &records);
-      INFO(polled);
-      REQUIRE(polled.ok());
-      for (const RecordView& record : records) {
-        read.push_back(
-            {record.offset(), std::string(record.key()),
-             record.is_tombstone() ? std::nullopt : std::optional(std::string(record.value()))});
-      }
-    } while (!records.caught_up());
+    auto consumer = Must(log.NewConsumer({.topics = {"t"}}));
+    Drain(consumer, [&](const RecordView& record) {
+      read.push_back(
+          {record.offset(), std::string(record.key()),
+           record.is_tombstone() ? std::nullopt : std::optional(std::string(record.value()))});
+    });
     return read;
   }
   // Returns the records that compaction must keep.
@@ -135,10 +125,9 @@ TEST_CASE("compaction keeps the newest record of each key at its original offset
   CHECK(world.Description().watermarks.log_start_offset == 0);
   CHECK(world.Description().watermarks.high_watermark == 3000);
   for (const Kept& kept : world.Newest()) {
-    const auto latest = world.topic.Latest(kept.key);
-    REQUIRE(latest.ok());
-    CHECK(latest->offset == kept.offset);
-    CHECK(latest->value == kept.value);
+    const auto latest = Must(world.topic.Latest(kept.key));
+    CHECK(latest.offset == kept.offset);
+    CHECK(latest.value == kept.value);
     ConsumerRecords history;
     REQUIRE(world.topic.History(kept.key, 0, &history).ok());
     REQUIRE(history.size() == 1);

@@ -130,8 +130,7 @@ TEST_CASE("ListOffsets returns offsets with leader epochs that Seek accepts", "[
     auto topic = log.OpenTopic("t", {.partitions = 2});
     Fill(*topic, 3, 0);
     auto consumer = log.NewConsumer({.topics = {"t"}, .from = OffsetSpec::Last(1)});
-    ConsumerRecords records;
-    REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+    const ConsumerRecords records = MustPoll(*consumer);
     REQUIRE(records.size() == 1);
     epochs.push_back(records[0].leader_epoch());
   }
@@ -216,25 +215,23 @@ TEST_CASE("a consumer stops at the position given by its until option", "[scenar
       {OffsetSpec::Latest(), OffsetSpec::Earliest(), 40, 40},  // empty range
   }));
   CAPTURE(range.first, range.end);
-  auto consumer = log.NewConsumer({.topics = {"t"},
-                                   .from = range.from,
-                                   .until = range.until,
-                                   .max_poll_records = 4,
-                                   .tuning = {1024}});
-  INFO(consumer.status());
-  REQUIRE(consumer.ok());
+  auto consumer = Must(log.NewConsumer({.topics = {"t"},
+                                        .from = range.from,
+                                        .until = range.until,
+                                        .max_poll_records = 4,
+                                        .tuning = {1024}}));
   Fill(*topic, 10);  // appended after `until` was resolved
   Offsets expected;
   for (int64_t offset = range.first; offset < range.end; ++offset) expected.push_back(offset);
-  CHECK(*consumer->Lag() == static_cast<int64_t>(expected.size()));
-  CHECK(PollToTheEnd(&*consumer)[0] == expected);
-  CHECK(*consumer->Position({"t", 0}) == range.end);
+  CHECK(*consumer.Lag() == static_cast<int64_t>(expected.size()));
+  CHECK(PollToTheEnd(&consumer)[0] == expected);
+  CHECK(*consumer.Position({"t", 0}) == range.end);
   bool caught_up = false;
-  CHECK(PollNow(&*consumer, &caught_up).empty());
+  CHECK(PollNow(&consumer, &caught_up).empty());
   CHECK(caught_up);
   // After a seek, the consumer reads up to the same end again.
-  REQUIRE(consumer->Seek(OffsetSpec::Earliest()).ok());
-  CHECK(PollToTheEnd(&*consumer)[0].size() ==
+  REQUIRE(consumer.Seek(OffsetSpec::Earliest()).ok());
+  CHECK(PollToTheEnd(&consumer)[0].size() ==
         static_cast<std::size_t>(range.first == 40 ? 0 : range.end));
 }
 
@@ -252,11 +249,10 @@ TEST_CASE("the until option also applies to partitions that are assigned to the 
   Fill(*topic, 1, 1);
   CHECK(PollToTheEnd(&*consumer) == ByPartition{{0, {1, 2}}, {1, {3, 4}}});
   // An Assign whose start position cannot be resolved changes nothing.
-  auto exact = log.NewConsumer({.assignment = {{"t", 1}}, .from = OffsetSpec::At(6)});
-  REQUIRE(exact.ok());
+  auto exact = Must(log.NewConsumer({.assignment = {{"t", 1}}, .from = OffsetSpec::At(6)}));
   REQUIRE(log.OpenTopic("empty").ok());
-  CHECK(ReasonOf(exact->Assign({{"empty", 0}})) == ErrorReason::kBeyondHighWatermark);
-  CHECK(exact->Assignment() == std::vector<TopicPartition>{{"t", 1}});
+  CHECK(ReasonOf(exact.Assign({{"empty", 0}})) == ErrorReason::kBeyondHighWatermark);
+  CHECK(exact.Assignment() == std::vector<TopicPartition>{{"t", 1}});
   CHECK(ReasonOf(log.NewConsumer({.topics = {"empty"}, .until = OffsetSpec::At(1)}).status()) ==
         ErrorReason::kBeyondHighWatermark);
 }
@@ -421,9 +417,8 @@ TEST_CASE("auto-commit commits the records of earlier polls when the interval ha
   auto topic = log.OpenTopic("t");
   Fill(*topic, 5);
   const auto committed = [&]() -> int64_t {
-    const auto offsets = log.CommittedOffsets("g");
-    REQUIRE(offsets.ok());
-    return offsets->empty() ? -1 : offsets->front().offset;
+    const auto offsets = Must(log.CommittedOffsets("g"));
+    return offsets.empty() ? -1 : offsets.front().offset;
   };
   auto consumer = log.NewConsumer({.group = "g",
                                    .topics = {"t"},
@@ -534,8 +529,7 @@ TEST_CASE("a group with kLatest reset misses no records appended while it has no
                                           .topics = {"t"},
                                           .auto_offset_reset = AutoOffsetReset::kLatest,
                                           .auto_commit_interval = absl::Hours(1)});
-    ConsumerRecords records;
-    REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
+    const ConsumerRecords records = MustPoll(consumer);
     std::vector<std::string> seen;
     for (const auto& record : records) seen.emplace_back(record.value());
     REQUIRE(consumer.Close().ok());
@@ -661,8 +655,7 @@ TEST_CASE("Poll does not wait for records after the until position", "[scenario]
   auto topic = log.OpenTopic("t", {.partitions = 2});
   auto bounded = log.NewConsumer({.topics = {"t"}, .until = OffsetSpec::Latest()});
   Fill(*topic, 3);
-  ConsumerRecords records;
-  REQUIRE(bounded->Poll(absl::Hours(1), &records).ok());
+  const ConsumerRecords records = MustPoll(*bounded, absl::Hours(1));
   CHECK(records.empty());
   CHECK(records.caught_up());
   CHECK(clock.Monotonic() == absl::ZeroDuration());

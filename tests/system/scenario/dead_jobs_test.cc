@@ -64,8 +64,7 @@ TEST_CASE("a redriven job reaches only its own queue, and is a new job in a recr
     ShareConsumer worker =
         jobs.log.NewShareConsumer({.group = "other", .topics = {"jobs"}, .max_poll_records = 9})
             .value();
-    ConsumerRecords all;
-    REQUIRE(worker.Poll(absl::ZeroDuration(), &all).ok());
+    const ConsumerRecords all = MustPoll(worker);
     CHECK(all.size() == 1);
   }
   SECTION("another group with a long backlog") {
@@ -209,8 +208,7 @@ TEST_CASE("a dead letter that an application has written is redriven to all read
   Jobs jobs(AnyWorld());
   jobs.Put("order");
   Consumer consumer = jobs.log.NewConsumer({.group = "own", .topics = {"jobs"}}).value();
-  ConsumerRecords records;
-  REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
+  const ConsumerRecords records = MustPoll(consumer);
   const Topic letters = jobs.log.OpenTopic(DeadLetter::TopicOf("own")).value();
   REQUIRE(letters.Append(DeadLetter(records[0], "own", 1, "bad").record()).ok());
   CHECK(Redrive(&jobs.log, {.group = "own"})->moved == 1);

@@ -27,18 +27,17 @@ TEST_CASE("acknowledged records of disk topics survive repeated power loss",
     LogOptions options = place.options();
     options.background_thread = false;  // a checkpoint could leave nothing to replay
     Log log = OpenLog(options);
-    auto topic = log.OpenTopic("t");
-    REQUIRE(topic.ok());
+    auto topic = Must(log.OpenTopic("t"));
     CHECK(ReadTopic(&log, "t") == acknowledged);
     for (int i = 0; i < 20; ++i) {
       // Small records go through the journal, and large ones bypass it.
       const auto dots = static_cast<std::size_t>(i % 7 * 60'000);
       const std::string value = std::to_string(round * 100 + i) + std::string(dots, '.');
-      REQUIRE(topic->Append({.value = value}).ok());
+      REQUIRE(topic.Append({.value = value}).ok());
       acknowledged.push_back(value);
     }
     acknowledged.push_back("last of " + std::to_string(round));
-    REQUIRE(topic->Append({.value = acknowledged.back()}).ok());
+    REQUIRE(topic.Append({.value = acknowledged.back()}).ok());
     place.file_system()->CutPower();
     CHECK_FALSE(log.Close().ok());
   }
@@ -54,9 +53,8 @@ TEST_CASE("power loss discards unsynced records even if Close is called afterwar
   Place place(World::kMemoryFileSystem);
   {
     Log log = OpenLog(place.options());
-    auto topic = log.OpenTopic("t", {.durability = Durability::kProcess});
-    REQUIRE(topic.ok());
-    REQUIRE(topic->Append({.value = "v"}).ok());
+    auto topic = Must(log.OpenTopic("t", {.durability = Durability::kProcess}));
+    REQUIRE(topic.Append({.value = "v"}).ok());
     place.file_system()->CutPower();
     CHECK_FALSE(log.Close().ok());
   }

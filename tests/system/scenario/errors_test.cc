@@ -292,14 +292,13 @@ TEST_CASE("an exclusive group allows only one open consumer at a time", "[scenar
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   REQUIRE(log.OpenTopic("t").ok());
-  auto first = log.NewConsumer({.group = "g", .topics = {"t"}});
-  REQUIRE(first.ok());
+  auto first = Must(log.NewConsumer({.group = "g", .topics = {"t"}}));
   const absl::Status second = log.NewConsumer({.group = "g", .topics = {"t"}}).status();
   CHECK(absl::IsFailedPrecondition(second));
   CHECK(ReasonOf(second) == ErrorReason::kGroupActive);
   CHECK(log.NewConsumer({.group = "other", .topics = {"t"}}).ok());
   CHECK(log.NewConsumer({.topics = {"t"}}).ok());
-  REQUIRE(first->Close().ok());
+  REQUIRE(first.Close().ok());
   {
     auto third = log.NewConsumer({.group = "g", .topics = {"t"}});
     CHECK(third.ok());

@@ -25,9 +25,8 @@ struct FaultyLog {
     options.file_system = &files;
     options.background_thread = false;
     options.observer = [this](const LogEvent& event) { kinds.push_back(event.kind); };
-    auto opened = Log::Open(options);
-    REQUIRE(opened.ok());
-    log = *std::move(opened);
+    auto opened = Must(Log::Open(options));
+    log = std::move(opened);
   }
   // Makes the file system call named `call` fail with `error` on paths that contain `where`.
   void Fail(std::string call, std::string where, absl::Status error) {
@@ -62,8 +61,7 @@ TEST_CASE("after a journal I/O error, all appends fail until Reopen",
     REQUIRE(topic->Append({.value = acknowledged.back()}).ok());
   }
   REQUIRE(other->Append({.value = "other"}).ok());
-  ConsumerRecords records;
-  REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+  ConsumerRecords records = MustPoll(*consumer);
   REQUIRE(consumer->Commit().ok());
   faulty.Fail(call, "journal", kBroken);
   const absl::Status failed = topic->Append({.value = "unacknowledged"}).status();
@@ -99,9 +97,8 @@ TEST_CASE("after a journal I/O error, all appends fail until Reopen",
   CHECK(faulty.Count(LogEvent::Kind::kPoisoned) == 2);
   faulty.Heal();
   faulty.log = Log();  // restart instead of Reopen
-  auto log = Log::Open({.directory = "log", .file_system = &faulty.memory});
-  REQUIRE(log.ok());
-  std::vector<std::string> found = ReadTopic(&*log, "t");
+  auto log = Must(Log::Open({.directory = "log", .file_system = &faulty.memory}));
+  std::vector<std::string> found = ReadTopic(&log, "t");
   if (found.size() == acknowledged.size() + 1) found.pop_back();  // the failed append
   CHECK(found == acknowledged);
 }
@@ -221,9 +218,8 @@ TEST_CASE("a full disk is a retriable error that does not poison the log",
   CHECK(ReadTopic(&faulty.log, "t") == acknowledged);
   CHECK(faulty.Count(LogEvent::Kind::kPoisoned) == 0);
   CHECK(faulty.log.Close().ok());
-  auto log = Log::Open({.directory = "log", .file_system = &faulty.memory});
-  REQUIRE(log.ok());
-  CHECK(ReadTopic(&*log, "t") == acknowledged);
+  auto log = Must(Log::Open({.directory = "log", .file_system = &faulty.memory}));
+  CHECK(ReadTopic(&log, "t") == acknowledged);
 }
 
 TEST_CASE("a failed Open releases the directory lock", "[scenario]") {
@@ -233,10 +229,9 @@ TEST_CASE("a failed Open releases the directory lock", "[scenario]") {
   options.directory = "log";
   options.file_system = &files;
   {
-    auto log = Log::Open(options);
-    REQUIRE(log.ok());
-    REQUIRE(log->OpenTopic("t")->Append({.value = "v"}).ok());
-    auto consumer = log->NewConsumer({.group = "g", .topics = {"t"}});
+    auto log = Must(Log::Open(options));
+    REQUIRE(log.OpenTopic("t")->Append({.value = "v"}).ok());
+    auto consumer = log.NewConsumer({.group = "g", .topics = {"t"}});
     ConsumerRecords records;
     REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
     REQUIRE(consumer->Commit().ok());
@@ -372,9 +367,8 @@ TEST_CASE("records rejected by a failed fsync never reappear after later records
   CHECK(epochs[0] < epochs[1]);
   faulty.memory.CutPower();
   faulty.log = Log();
-  auto log = Log::Open({.directory = "log", .file_system = &faulty.memory});
-  REQUIRE(log.ok());
-  CHECK(ReadTopic(&*log, "t") == std::vector<std::string>{"first", "second"});
+  auto log = Must(Log::Open({.directory = "log", .file_system = &faulty.memory}));
+  CHECK(ReadTopic(&log, "t") == std::vector<std::string>{"first", "second"});
 }
 
 }  // namespace

@@ -17,10 +17,8 @@ namespace {
 
 Consumer Join(Log* log, const std::string& group = "g") {
   auto consumer =
-      log->NewConsumer({.group = group, .topics = {"t"}, .assignor = Assignor::kUniform});
-  INFO(consumer.status());
-  REQUIRE(consumer.ok());
-  return *std::move(consumer);
+      Must(log->NewConsumer({.group = group, .topics = {"t"}, .assignor = Assignor::kUniform}));
+  return consumer;
 }
 
 Topic MakeTopic(Log* log, int32_t partitions, int records) {

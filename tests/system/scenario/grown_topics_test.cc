@@ -52,16 +52,12 @@ struct GrowingLog {
     topic = *log.OpenTopic("t");
   }
   int64_t Append(const ProducerRecord& record) const {
-    const auto appended = topic.Append(record);
-    INFO(appended.status());
-    REQUIRE(appended.ok());
-    return appended->offset;
+    const auto appended = Must(topic.Append(record));
+    return appended.offset;
   }
   Record Latest(const std::string& key) const {
-    const auto latest = topic.Latest(key);
-    INFO(latest.status());
-    REQUIRE(latest.ok());
-    return *latest;
+    const auto latest = Must(topic.Latest(key));
+    return latest;
   }
   Values History(const std::string& key, int64_t from = 0) const {
     ConsumerRecords records;

@@ -122,8 +122,7 @@ TEST_CASE("retention keeps a delayed job until it has run, while no worker is op
              Catch::Contains("eventlog_group_held_records{group=\"w\",topic=\"t\"} 1\n"));
 
   ShareConsumer worker = world.log.NewShareConsumer(mailer).value();
-  ConsumerRecords jobs;
-  REQUIRE(worker.Poll(absl::ZeroDuration(), &jobs).ok());
+  const ConsumerRecords jobs = MustPoll(worker);
   REQUIRE(jobs.size() == 1);
   REQUIRE(worker.Accept(jobs[0]).ok());
   world.Pass(1);
@@ -205,8 +204,7 @@ TEST_CASE("an open consumer reports a loss once, even while other partitions hav
           "[scenario]") {
   HoldingLog world(AnyWorld(), {.partitions = 2});
   Consumer consumer = world.log.NewConsumer({.group = GENERATE("", "g"), .topics = {"t"}}).value();
-  ConsumerRecords records;
-  REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
+  ConsumerRecords records = MustPoll(consumer);
   world.Append(3, 1);
   REQUIRE(world.topic.DeleteRecords(1, 2).ok());
   int errors = 0;

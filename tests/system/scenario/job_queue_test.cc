@@ -143,8 +143,7 @@ TEST_CASE("a failed cancellation leaves the job and its backoff unchanged", "[sc
   const Topic topic = log.OpenTopic("jobs").value();
   for (int i = 0; i < 2; ++i) REQUIRE(topic.Append({.value = "v"}).ok());
   ShareConsumer worker = log.NewShareConsumer({.group = "w", .topics = {"jobs"}}).value();
-  ConsumerRecords job;
-  REQUIRE(worker.Poll(absl::ZeroDuration(), &job).ok());
+  const ConsumerRecords job = MustPoll(worker);
   REQUIRE(worker.Release(job[0]).ok());
   const JobQueue queue = JobQueue::Open(topic, "w").value();
   files.FailAll("WriteAt", FaultFileSystem::Fault::kDiskFull);

@@ -28,15 +28,7 @@ absl::Status Quickstart(LogOptions options, std::vector<std::string>* seen) {
 World AnyDisk() { return GENERATE(World::kMemoryFileSystem, World::kDirectory); }
 
 // Returns the values of all currently available records, in order within each partition.
-std::vector<std::string> ReadAll(Consumer* consumer) {
-  std::vector<std::string> values;
-  ConsumerRecords records;
-  do {
-    REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
-    for (const auto& record : records) values.emplace_back(record.value());
-  } while (!records.caught_up());
-  return values;
-}
+std::vector<std::string> ReadAll(Consumer* consumer) { return DrainValues(*consumer); }
 
 TEST_CASE("the quickstart example works", "[scenario]") {
   Place place(AnyWorld());
@@ -54,11 +46,10 @@ TEST_CASE("the quickstart example works", "[scenario]") {
 TEST_CASE("keys, values, headers and timestamps round-trip unchanged", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
-  auto topic = log.OpenTopic("t");
-  REQUIRE(topic.ok());
+  auto topic = Must(log.OpenTopic("t"));
   const absl::Time time = absl::FromUnixMillis(1'700'000'000'123);
   const std::string binary("\0\xff\n", 3);
-  const absl::Status appended = topic->AppendAll({
+  const absl::Status appended = topic.AppendAll({
       {.key = binary, .value = binary, .timestamp = time},
       {.value = "no key"},
       {.key = "k"},              // a tombstone
@@ -66,10 +57,8 @@ TEST_CASE("keys, values, headers and timestamps round-trip unchanged", "[scenari
       {.key = "h", .value = "v", .headers = {{"a", "1"}, {"b", nullptr}, {"a", "2"}, {"", ""}}},
   });
   REQUIRE(appended.ok());
-  auto consumer = log.NewConsumer({.topics = {"t"}});
-  REQUIRE(consumer.ok());
-  ConsumerRecords records;
-  REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+  auto consumer = Must(log.NewConsumer({.topics = {"t"}}));
+  const ConsumerRecords records = MustPoll(consumer);
   REQUIRE(records.size() == 5);
   CHECK(records[0].key() == binary);
   CHECK(records[0].value() == binary);
@@ -94,19 +83,17 @@ TEST_CASE("keys, values, headers and timestamps round-trip unchanged", "[scenari
 TEST_CASE("records with the same key stay in one partition and in order", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
-  auto topic = log.OpenTopic("t", {.partitions = 5});
-  REQUIRE(topic.ok());
+  auto topic = Must(log.OpenTopic("t", {.partitions = 5}));
   for (int i = 0; i < 200; ++i) {
     REQUIRE(
-        topic->Append({.key = "key-" + std::to_string(i % 17), .value = std::to_string(i)}).ok());
+        topic.Append({.key = "key-" + std::to_string(i % 17), .value = std::to_string(i)}).ok());
   }
-  auto consumer = log.NewConsumer({.topics = {"t"}, .max_poll_records = 23});
-  REQUIRE(consumer.ok());
+  auto consumer = Must(log.NewConsumer({.topics = {"t"}, .max_poll_records = 23}));
   std::map<std::string, std::pair<int32_t, int>> last;  // by key: partition and value
   int count = 0;
   ConsumerRecords records;
   do {
-    REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+    REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
     CHECK(records.size() <= 23);
     for (const auto& record : records) {
       const int value = std::stoi(std::string(record.value()));
@@ -126,10 +113,10 @@ TEST_CASE("records with the same key stay in one partition and in order", "[scen
 TEST_CASE("topics can be described, listed and altered", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
-  auto orders = log.CreateTopic("orders", {.partitions = 2, .durability = Durability::kProcess});
-  REQUIRE(orders.ok());
+  auto orders =
+      Must(log.CreateTopic("orders", {.partitions = 2, .durability = Durability::kProcess}));
   REQUIRE(log.OpenTopic("carts").ok());
-  REQUIRE(orders->Append({.value = "a", .partition = 1}).ok());
+  REQUIRE(orders.Append({.value = "a", .partition = 1}).ok());
   CHECK(*log.ListTopics() == std::vector<std::string>{"carts", "orders"});
   auto described = log.DescribeTopic("orders");
   REQUIRE(described.ok());
@@ -145,7 +132,7 @@ TEST_CASE("topics can be described, listed and altered", "[scenario]") {
   described = log.DescribeTopic("orders");
   CHECK(described->options.durability == Durability::kDisk);
   CHECK(described->options.compression_type == CompressionType::kLz4);
-  CHECK(orders->Append({.value = "b", .partition = 1}).ok());
+  CHECK(orders.Append({.value = "b", .partition = 1}).ok());
   CHECK(ReadTopic(&log, "orders") == std::vector<std::string>{"a", "b"});
 }
 
@@ -163,9 +150,8 @@ TEST_CASE("created, altered and deleted topics keep their state after a restart"
     REQUIRE(log.DeleteTopic("deleted").ok());
     REQUIRE(log.DeleteTopic("renewed").ok());
     CHECK(ReasonOf(renewed->Append({.value = "late"}).status()) == ErrorReason::kUnknownTopic);
-    auto again = log.CreateTopic("renewed");
-    REQUIRE(again.ok());
-    CHECK(again->Append({.value = "new"})->offset == 0);
+    auto again = Must(log.CreateTopic("renewed"));
+    CHECK(again.Append({.value = "new"})->offset == 0);
     if (GENERATE(true, false)) REQUIRE(log.Close().ok());
   }
   Log log = OpenLog(place.options());
@@ -182,21 +168,18 @@ TEST_CASE("a group resumes from its latest committed offset after each restart",
   Place place(AnyDisk());
   for (int round = 0; round < 3; ++round) {
     Log log = OpenLog(place.options());
-    auto topic = log.OpenTopic("t", {.partitions = 2});
-    REQUIRE(topic.ok());
+    auto topic = Must(log.OpenTopic("t", {.partitions = 2}));
     for (int i = 0; i < 5; ++i) {
-      REQUIRE(topic->Append({.value = std::to_string(round * 5 + i), .partition = 1}).ok());
+      REQUIRE(topic.Append({.value = std::to_string(round * 5 + i), .partition = 1}).ok());
     }
-    auto consumer = log.NewConsumer({.group = "g", .topics = {"t"}});
-    REQUIRE(consumer.ok());
-    const std::vector<std::string> values = ReadAll(&*consumer);
+    auto consumer = Must(log.NewConsumer({.group = "g", .topics = {"t"}}));
+    const std::vector<std::string> values = ReadAll(&consumer);
     REQUIRE(values.size() == 5);
     CHECK(values.front() == std::to_string(round * 5));
-    REQUIRE(consumer->Commit().ok());
-    const auto committed = log.CommittedOffsets("g");
-    REQUIRE(committed.ok());
-    REQUIRE(committed->size() == 2);
-    CHECK((*committed)[1].offset == (round + 1) * 5);
+    REQUIRE(consumer.Commit().ok());
+    const auto committed = Must(log.CommittedOffsets("g"));
+    REQUIRE(committed.size() == 2);
+    CHECK((committed)[1].offset == (round + 1) * 5);
     CHECK(*log.ListGroups() == std::vector<std::string>{"g"});
   }
 }
@@ -218,9 +201,8 @@ TEST_CASE("a recreated topic does not inherit the committed offsets of its prede
   CHECK(log.CommittedOffsets("g")->empty());
   auto topic = log.OpenTopic("t");
   REQUIRE(topic->Append({.value = "new"}).ok());
-  auto consumer = log.NewConsumer({.group = "g", .topics = {"t"}});
-  REQUIRE(consumer.ok());
-  CHECK(ReadAll(&*consumer) == std::vector<std::string>{"new"});
+  auto consumer = Must(log.NewConsumer({.group = "g", .topics = {"t"}}));
+  CHECK(ReadAll(&consumer) == std::vector<std::string>{"new"});
 }
 
 TEST_CASE("one Write stores both records and group offsets", "[scenario]") {
@@ -230,8 +212,7 @@ TEST_CASE("one Write stores both records and group offsets", "[scenario]") {
   auto out = log.OpenTopic("out", {.partitions = 3});
   REQUIRE(in->AppendAll(std::vector<ProducerRecord>(4, {.value = "v"})).ok());
   auto consumer = log.NewConsumer({.group = "g", .topics = {"in"}});
-  ConsumerRecords records;
-  REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+  const ConsumerRecords records = MustPoll(*consumer);
   WriteBatch batch;
   for (const auto& record : records) batch.Append(*out, record);
   batch.CommitOffsets(consumer->GroupMetadata(), records.NextOffsets());
@@ -358,16 +339,15 @@ TEST_CASE("records are readable by offset and timestamp across rolled segments",
                 .ok());
   }
   CHECK(rolled >= 6);
-  auto consumer = log.NewConsumer({.topics = {"t"}});
-  REQUIRE(consumer.ok());
-  CHECK(ReadAll(&*consumer).size() == 1000);
+  auto consumer = Must(log.NewConsumer({.topics = {"t"}}));
+  CHECK(ReadAll(&consumer).size() == 1000);
   ConsumerRecords records;
   for (const int64_t offset : {int64_t{0}, int64_t{1}, int64_t{499}, int64_t{998}, int64_t{999}}) {
-    REQUIRE(consumer->Seek(OffsetSpec::At(offset)).ok());
-    REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+    REQUIRE(consumer.Seek(OffsetSpec::At(offset)).ok());
+    REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
     CHECK(records[0].offset() == offset);
-    REQUIRE(consumer->Seek(OffsetSpec::ForTimestamp(absl::FromUnixSeconds(1000 + offset))).ok());
-    CHECK(*consumer->Position({"t", 0}) == offset);
+    REQUIRE(consumer.Seek(OffsetSpec::ForTimestamp(absl::FromUnixSeconds(1000 + offset))).ok());
+    CHECK(*consumer.Position({"t", 0}) == offset);
   }
 }
 
@@ -381,20 +361,18 @@ TEST_CASE("a log with a hundred topics works with max_open_files = 16", "[scenar
     options.tuning.max_open_files = 16;
     Log log = OpenLog(std::move(options));
     for (int t = 0; t < topics; ++t) {
-      auto topic = log.OpenTopic("topic-" + std::to_string(t),
-                                 {.partitions = 10, .durability = Durability::kProcess});
-      REQUIRE(topic.ok());
+      auto topic = Must(log.OpenTopic("topic-" + std::to_string(t),
+                                      {.partitions = 10, .durability = Durability::kProcess}));
       std::vector<ProducerRecord> records;
       for (int p = 0; p < 10; ++p) records.push_back({.value = "v", .partition = p});
-      const absl::Status appended = topic->AppendAll(records);
+      const absl::Status appended = topic.AppendAll(records);
       INFO(appended);
       REQUIRE(appended.ok());
     }
     ConsumerOptions all;
     all.topics = *log.ListTopics();
-    auto consumer = log.NewConsumer(all);
-    REQUIRE(consumer.ok());
-    CHECK(ReadAll(&*consumer).size() == static_cast<std::size_t>(10 * topics * (round + 1)));
+    auto consumer = Must(log.NewConsumer(all));
+    CHECK(ReadAll(&consumer).size() == static_cast<std::size_t>(10 * topics * (round + 1)));
     const absl::Status closed = log.Close();
     INFO(closed);
     CHECK(closed.ok());

@@ -19,15 +19,6 @@ namespace {
 constexpr int64_t kSmallSegmentBytes = 64 << 10;
 constexpr char kSummary[] = ".keysummary";
 
-template <typename T>
-T Must(absl::StatusOr<T> result) {
-  if (!result.ok()) FAIL(result.status());
-  return *std::move(result);
-}
-void Must(const absl::Status& status) {
-  if (!status.ok()) FAIL(status);
-}
-
 std::string Key(int64_t number) { return "account-" + std::to_string(number); }
 
 // Offsets and values.

@@ -17,17 +17,13 @@ namespace {
 using Values = std::vector<std::string>;
 
 Topic OpenIndexed(Log* log, int32_t partitions = 1) {
-  auto topic = log->OpenTopic("t", {.partitions = partitions, .key_index = true});
-  INFO(topic.status());
-  REQUIRE(topic.ok());
-  return *std::move(topic);
+  auto topic = Must(log->OpenTopic("t", {.partitions = partitions, .key_index = true}));
+  return topic;
 }
 
 Record Latest(const Topic& topic, const std::string& key) {
-  auto latest = topic.Latest(key);
-  INFO(latest.status());
-  REQUIRE(latest.ok());
-  return *std::move(latest);
+  auto latest = Must(topic.Latest(key));
+  return latest;
 }
 
 Values History(const Topic& topic, const std::string& key, int64_t from = 0) {
@@ -44,10 +40,8 @@ Values History(const Topic& topic, const std::string& key, int64_t from = 0) {
 }
 
 int64_t Append(const Topic& topic, const ProducerRecord& record) {
-  const auto appended = topic.Append(record);
-  INFO(appended.status());
-  REQUIRE(appended.ok());
-  return appended->offset;
+  const auto appended = Must(topic.Append(record));
+  return appended.offset;
 }
 
 TEST_CASE("Latest and History return the newest record and all records of a key", "[scenario]") {

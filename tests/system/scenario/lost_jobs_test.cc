@@ -54,8 +54,7 @@ struct Workers {
   }
   // Starts the backoff, and lets it elapse.
   void MakeDue() {
-    ConsumerRecords none;
-    REQUIRE(jobs.Poll(absl::ZeroDuration(), &none).ok());
+    const ConsumerRecords none = MustPoll(jobs);
     REQUIRE(none.empty());
     clock.Advance(kBackoff);
   }

@@ -285,20 +285,19 @@ TEST_CASE("Assign replaces the whole assignment or changes nothing", "[scenario]
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 3});
   for (int32_t partition = 0; partition < 3; ++partition) Fill(*topic, 10, partition);
-  auto consumer = log.NewConsumer({});
-  REQUIRE(consumer.ok());
-  CHECK(consumer->Assignment().empty());
-  REQUIRE(consumer->Assign({{"t", 1}, {"t", 0}}).ok());
-  CHECK(consumer->Assignment() == std::vector<TopicPartition>{{"t", 0}, {"t", 1}});
-  REQUIRE(consumer->Seek({"t", 1}, OffsetSpec::At(6)).ok());
-  CHECK(ReasonOf(consumer->Assign({{"t", 1}, {"t", 7}})) == ErrorReason::kUnknownPartition);
-  CHECK(ReasonOf(consumer->Assign({{"t", 1}, {"u", 0}})) == ErrorReason::kUnknownTopic);
-  CHECK(ReasonOf(consumer->Assign({{"t", 2}, {"t", 2}})) == ErrorReason::kInvalidOption);
-  CHECK(consumer->Assignment() == std::vector<TopicPartition>{{"t", 0}, {"t", 1}});
-  CHECK(*consumer->Position({"t", 1}) == 6);
-  REQUIRE(consumer->Assign({{"t", 2}, {"t", 1}}).ok());
-  CHECK(*consumer->Position({"t", 1}) == 6);
-  CHECK(*consumer->Position({"t", 2}) == 0);
+  auto consumer = Must(log.NewConsumer({}));
+  CHECK(consumer.Assignment().empty());
+  REQUIRE(consumer.Assign({{"t", 1}, {"t", 0}}).ok());
+  CHECK(consumer.Assignment() == std::vector<TopicPartition>{{"t", 0}, {"t", 1}});
+  REQUIRE(consumer.Seek({"t", 1}, OffsetSpec::At(6)).ok());
+  CHECK(ReasonOf(consumer.Assign({{"t", 1}, {"t", 7}})) == ErrorReason::kUnknownPartition);
+  CHECK(ReasonOf(consumer.Assign({{"t", 1}, {"u", 0}})) == ErrorReason::kUnknownTopic);
+  CHECK(ReasonOf(consumer.Assign({{"t", 2}, {"t", 2}})) == ErrorReason::kInvalidOption);
+  CHECK(consumer.Assignment() == std::vector<TopicPartition>{{"t", 0}, {"t", 1}});
+  CHECK(*consumer.Position({"t", 1}) == 6);
+  REQUIRE(consumer.Assign({{"t", 2}, {"t", 1}}).ok());
+  CHECK(*consumer.Position({"t", 1}) == 6);
+  CHECK(*consumer.Position({"t", 2}) == 0);
   auto subscribed = log.NewConsumer({.topics = {"t"}});
   CHECK(absl::IsFailedPrecondition(subscribed->Assign({{"t", 0}})));
 }
@@ -319,20 +318,19 @@ TEST_CASE("a consumer without committed offsets starts according to auto_offset_
   CHECK(records[0].offset() == 5);
   REQUIRE(from_latest->Poll(absl::ZeroDuration(), &records).ok());
   CHECK(records.size() == 1);
-  auto none =
-      log.NewConsumer({.group = "n", .topics = {"t"}, .auto_offset_reset = AutoOffsetReset::kNone});
-  REQUIRE(none.ok());
-  const absl::Status nowhere = none->Poll(absl::ZeroDuration(), &records);
+  auto none = Must(log.NewConsumer(
+      {.group = "n", .topics = {"t"}, .auto_offset_reset = AutoOffsetReset::kNone}));
+  const absl::Status nowhere = none.Poll(absl::ZeroDuration(), &records);
   CHECK(absl::IsOutOfRange(nowhere));
   CHECK(records.empty());
-  REQUIRE(none->Seek(OffsetSpec::At(2)).ok());
-  REQUIRE(none->Poll(absl::ZeroDuration(), &records).ok());
+  REQUIRE(none.Seek(OffsetSpec::At(2)).ok());
+  REQUIRE(none.Poll(absl::ZeroDuration(), &records).ok());
   REQUIRE(!records.empty());
   CHECK(records[0].offset() == 2);
-  REQUIRE(none->Commit(records[0]).ok());
-  CHECK(none->Committed()->front().offset == 3);
-  REQUIRE(none->Seek(OffsetSpec::Committed()).ok());
-  CHECK(*none->Position({"t", 0}) == 3);
+  REQUIRE(none.Commit(records[0]).ok());
+  CHECK(none.Committed()->front().offset == 3);
+  REQUIRE(none.Seek(OffsetSpec::Committed()).ok());
+  CHECK(*none.Position({"t", 0}) == 3);
 }
 
 TEST_CASE("Seek and Poll detect truncation by leader epoch and report the diverging offset",
@@ -344,8 +342,7 @@ TEST_CASE("Seek and Poll detect truncation by leader epoch and report the diverg
     auto topic = log.OpenTopic("t");
     Fill(*topic, 4);
     auto consumer = log.NewConsumer({.topics = {"t"}});
-    ConsumerRecords records;
-    REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+    const ConsumerRecords records = MustPoll(*consumer);
     REQUIRE(!records.empty());
     old_epoch = records[0].leader_epoch();
   }
@@ -364,10 +361,9 @@ TEST_CASE("Seek and Poll detect truncation by leader epoch and report the diverg
   CHECK(ActualOffset(cut) == 4);
   REQUIRE(consumer->Commit(std::vector<TopicPartitionOffset>{{"t", 0, 8, old_epoch, ""}}).ok());
   REQUIRE(consumer->Close().ok());
-  auto next = log.NewConsumer({.group = "g", .topics = {"t"}});
-  REQUIRE(next.ok());
+  auto next = Must(log.NewConsumer({.group = "g", .topics = {"t"}}));
   ConsumerRecords records;
-  const absl::Status polled = next->Poll(absl::ZeroDuration(), &records);
+  const absl::Status polled = next.Poll(absl::ZeroDuration(), &records);
   CHECK(ReasonOf(polled) == ErrorReason::kLogTruncated);
   CHECK(ActualOffset(polled) == 4);
 }
@@ -417,14 +413,13 @@ TEST_CASE("concurrent appends fail with kUnknownTopic when their topic is delete
   const Durability durability = GENERATE(Durability::kDisk, Durability::kProcess);
   Log log = OpenLog(place.options());
   for (int round = 0; round < 10; ++round) {
-    auto topic = log.OpenTopic("t", {.durability = durability});
-    REQUIRE(topic.ok());
+    auto topic = Must(log.OpenTopic("t", {.durability = durability}));
     std::atomic<int> wrong{0};
     std::vector<std::thread> threads;
     for (int i = 0; i < 3; ++i) {
       threads.emplace_back([&] {
         for (;;) {
-          const auto appended = topic->Append({.value = std::string(100, 'x')});
+          const auto appended = topic.Append({.value = std::string(100, 'x')});
           if (appended.ok()) continue;
           if (ReasonOf(appended.status()) != ErrorReason::kUnknownTopic) ++wrong;
           return;

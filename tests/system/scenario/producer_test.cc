@@ -53,15 +53,8 @@ class CallbackResults {
 };
 
 std::vector<std::string> ReadAll(Log* log, const TopicPartition& partition) {
-  auto consumer = log->NewConsumer({.assignment = {partition}});
-  REQUIRE(consumer.ok());
-  std::vector<std::string> values;
-  ConsumerRecords records;
-  do {
-    REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
-    for (const auto& record : records) values.emplace_back(record.value());
-  } while (!records.caught_up());
-  return values;
+  auto consumer = Must(log->NewConsumer({.assignment = {partition}}));
+  return DrainValues(consumer);
 }
 
 // A log whose disk the test can stall or fail.

@@ -20,10 +20,8 @@ namespace {
 ShareConsumer OpenQueue(Log* log, ShareConsumerOptions options = {}) {
   if (options.group.empty()) options.group = "workers";
   if (options.topics.empty()) options.topics = {"jobs"};
-  auto consumer = log->NewShareConsumer(std::move(options));
-  INFO(consumer.status());
-  REQUIRE(consumer.ok());
-  return *std::move(consumer);
+  auto consumer = Must(log->NewShareConsumer(std::move(options)));
+  return consumer;
 }
 
 Topic MakeJobs(Log* log, int count, const TopicOptions& options = {}) {
@@ -234,8 +232,7 @@ TEST_CASE("a rejected or repeatedly failing job is dead-lettered with headers th
   CHECK(Take(&queue, &job, absl::Hours(1)) == "");
 
   Consumer consumer = *log.NewConsumer({.topics = {"workers.dead-letters"}});
-  ConsumerRecords dead;
-  REQUIRE(consumer.Poll(absl::ZeroDuration(), &dead).ok());
+  const ConsumerRecords dead = MustPoll(consumer);
   REQUIRE(dead.size() == 2);
   CHECK(dead[0].key() == "k");
   CHECK(dead[0].value() == "bad");
@@ -263,8 +260,7 @@ TEST_CASE("a record of the maximum size can be dead-lettered", "[scenario]") {
   REQUIRE(Take(&queue, &job) == value);
   CHECK(queue.Reject(job[0], std::string(1 << 20, 'r')).ok());  // the reason is truncated to 4 KiB
   Consumer consumer = *log.NewConsumer({.topics = {"workers.dead-letters"}});
-  ConsumerRecords dead;
-  REQUIRE(consumer.Poll(absl::ZeroDuration(), &dead).ok());
+  const ConsumerRecords dead = MustPoll(consumer);
   REQUIRE(dead.size() == 1);
   CHECK(dead[0].value() == value);
   CHECK(dead[0].headers().Last("__dlq.errors.message")->size() == 4096);
@@ -472,11 +468,10 @@ TEST_CASE("a queue's ReadyFd is readable when a job is available", "[scenario][n
   Log log = OpenLog(place.options());
   const Topic jobs = MakeJobs(&log, 0);
   ShareConsumer queue = OpenQueue(&log, {.retry_backoff = absl::Milliseconds(5)});
-  const auto fd = queue.ReadyFd();
-  REQUIRE(fd.ok());
-  CHECK(*queue.ReadyFd() == *fd);
+  const auto fd = Must(queue.ReadyFd());
+  CHECK(*queue.ReadyFd() == fd);
   const auto is_ready = [&](int timeout_ms) {
-    pollfd watched = {*fd, POLLIN, 0};
+    pollfd watched = {fd, POLLIN, 0};
     return ::poll(&watched, 1, timeout_ms) == 1;
   };
   CHECK_FALSE(is_ready(0));
@@ -535,10 +530,9 @@ TEST_CASE("DescribeGroup reports the lag of a queue", "[scenario]") {
   auto worker = log.NewShareConsumer({.group = "workers", .topics = {"jobs"}});
   ConsumerRecords records;
   REQUIRE(worker->Poll({}, &records).ok());
-  const auto described = log.DescribeGroup("workers");
-  REQUIRE(described.ok());
-  REQUIRE(described->partitions.size() == 1);
-  CHECK(described->partitions[0].lag == 1);
+  const auto described = Must(log.DescribeGroup("workers"));
+  REQUIRE(described.partitions.size() == 1);
+  CHECK(described.partitions[0].lag == 1);
 }
 
 TEST_CASE("NewShareConsumer rejects a compacted dead-letter topic", "[scenario]") {

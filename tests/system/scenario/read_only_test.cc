@@ -68,12 +68,11 @@ TEST_CASE("a read-only log delivers every record while the writer keeps appendin
 
   Log reader = OpenToRead(&place);
   CHECK(reader.cluster_id() == log.cluster_id());
-  auto consumer = reader.NewConsumer({.topics = {"t"}});
-  REQUIRE(consumer.ok());
-  CHECK(Next(&*consumer, 1) == Numbered(0, 1));
+  auto consumer = Must(reader.NewConsumer({.topics = {"t"}}));
+  CHECK(Next(&consumer, 1) == Numbered(0, 1));
   for (int i = 1; i < 100; ++i) {
     REQUIRE(topic->Append({.value = std::to_string(i)}).ok());
-    if (i % 10 == 0) CHECK(Next(&*consumer, 10) == Numbered(i - 9, i + 1));
+    if (i % 10 == 0) CHECK(Next(&consumer, 10) == Numbered(i - 9, i + 1));
   }
   // A large record bypasses the journal and goes directly to a segment.
   const std::string large(600'000, '.');
@@ -82,7 +81,7 @@ TEST_CASE("a read-only log delivers every record while the writer keeps appendin
   std::vector<std::string> expected = Numbered(91, 100);
   expected.push_back(large);
   expected.emplace_back("100");
-  CHECK((Next(&*consumer, 11) == expected));
+  CHECK((Next(&consumer, 11) == expected));
   REQUIRE(log.Close().ok());
   CHECK(ReadTopic(&reader, "t").size() == 102);
 }
@@ -96,30 +95,27 @@ TEST_CASE("a read-only log rejects every modification with kReadOnly", "[scenari
   REQUIRE(log.AlterOffsets("other", {&offset, 1}).ok());
 
   Log reader = OpenToRead(&place);
-  const auto topic = reader.OpenTopic("t");
-  REQUIRE(topic.ok());
+  const auto topic = Must(reader.OpenTopic("t"));
   auto producer = reader.NewProducer();
-  auto consumer = reader.NewConsumer({.group = "g", .topics = {"t"}});
-  REQUIRE(consumer.ok());
-  CHECK(Next(&*consumer, 1) == std::vector<std::string>{"v"});
-  auto worker = reader.NewShareConsumer({.group = "w", .topics = {"t"}});
-  REQUIRE(worker.ok());
+  auto consumer = Must(reader.NewConsumer({.group = "g", .topics = {"t"}}));
+  CHECK(Next(&consumer, 1) == std::vector<std::string>{"v"});
+  auto worker = Must(reader.NewShareConsumer({.group = "w", .topics = {"t"}}));
   ConsumerRecords records;
   WriteBatch batch;
-  batch.Append(*topic, {.key = "k", .value = "v"});
+  batch.Append(topic, {.key = "k", .value = "v"});
   const absl::Status refused[] = {reader.OpenTopic("new").status(),
                                   reader.CreateTopic("new").status(),
                                   reader.AlterTopic("t", {.partitions = 2}),
                                   reader.DeleteTopic("t"),
-                                  topic->Append({.key = "k", .value = "v"}).status(),
-                                  topic->DeleteRecords(0, 1),
-                                  topic->Compact(),
-                                  producer->Send(*topic, {.key = "k", .value = "v"}),
+                                  topic.Append({.key = "k", .value = "v"}).status(),
+                                  topic.DeleteRecords(0, 1),
+                                  topic.Compact(),
+                                  producer->Send(topic, {.key = "k", .value = "v"}),
                                   reader.Write(batch),
                                   reader.AlterOffsets("other", {&offset, 1}),
                                   reader.DeleteGroup("other"),
-                                  consumer->Commit(),
-                                  worker->Poll(absl::ZeroDuration(), &records)};
+                                  consumer.Commit(),
+                                  worker.Poll(absl::ZeroDuration(), &records)};
   for (std::size_t i = 0; i < std::size(refused); ++i) {
     INFO(i << ": " << refused[i]);
     CHECK(ReasonOf(refused[i]) == ErrorReason::kReadOnly);
@@ -134,8 +130,7 @@ TEST_CASE("a read-only log keeps reading across kills and restarts of the writer
   REQUIRE(OpenLog(place.options()).OpenTopic("t").ok());
   // In the permutation leader, the child starts threads despite its options.
   Log reader = OpenToRead(&place, /*allows_threads=*/!kHasThreadSanitizer);
-  auto consumer = reader.NewConsumer({.topics = {"t"}});
-  REQUIRE(consumer.ok());
+  auto consumer = Must(reader.NewConsumer({.topics = {"t"}}));
   for (int round = 0; round < 5; ++round) {
     const int first = round * 20;
     CHECK(RunInChild([&] {
@@ -148,7 +143,7 @@ TEST_CASE("a read-only log keeps reading across kills and restarts of the writer
             }
             return kill(getpid(), SIGKILL);
           }) == kDiedOfSignal);
-    CHECK(Next(&*consumer, 20) == Numbered(first, first + 20));
+    CHECK(Next(&consumer, 20) == Numbered(first, first + 20));
   }
 }
 
@@ -156,22 +151,21 @@ TEST_CASE("a read-only log sees topics being created, extended and deleted", "[s
   Place place(World::kDirectory);
   Log log = OpenLog(place.options());
   Log reader = OpenToRead(&place);
-  auto consumer = reader.NewConsumer({.group = "g", .topics = {"events-*"}});
-  REQUIRE(consumer.ok());
+  auto consumer = Must(reader.NewConsumer({.group = "g", .topics = {"events-*"}}));
 
   auto topic = log.OpenTopic("events-1");
   REQUIRE(topic->Append({.value = "a"}).ok());
-  CHECK(Next(&*consumer, 1) == std::vector<std::string>{"a"});
+  CHECK(Next(&consumer, 1) == std::vector<std::string>{"a"});
   REQUIRE(log.AlterTopic("events-1", {.partitions = 3}).ok());
   REQUIRE(topic->Append({.value = "b", .partition = 2}).ok());
-  CHECK(Next(&*consumer, 1) == std::vector<std::string>{"b"});
+  CHECK(Next(&consumer, 1) == std::vector<std::string>{"b"});
   CHECK(reader.DescribeTopic("events-1")->partitions.size() == 3);
 
   const auto old = reader.OpenTopic("events-1");
   REQUIRE(log.DeleteTopic("events-1").ok());
   topic = log.OpenTopic("events-1");
   REQUIRE(topic->Append({.value = "c"}).ok());
-  CHECK(Next(&*consumer, 1) == std::vector<std::string>{"c"});
+  CHECK(Next(&consumer, 1) == std::vector<std::string>{"c"});
   CHECK(ReasonOf(old->GetWatermarks(0).status()) == ErrorReason::kUnknownTopic);
   CHECK(*reader.ListTopics() == std::vector<std::string>{"events-1"});
 }
@@ -183,8 +177,7 @@ TEST_CASE("a read-only log tracks compaction, key lookups and record deletion", 
       "t",
       {.segment_bytes = 64 << 10, .batch_bytes = 1024, .cleanup_policy = CleanupPolicy::kCompact});
   Log reader = OpenToRead(&place);
-  const auto read = reader.OpenTopic("t");
-  REQUIRE(read.ok());
+  const auto read = Must(reader.OpenTopic("t"));
   const std::string padding(500, '.');
   for (int round = 0; round < 5; ++round) {
     for (int key = 0; key < 100; ++key) {
@@ -195,10 +188,8 @@ TEST_CASE("a read-only log tracks compaction, key lookups and record deletion", 
     REQUIRE(reader.RunMaintenance().ok());  // one refresh must be enough
     const std::string newest = std::to_string(round) + padding;
     for (int key = 0; key < 100; ++key) {
-      const auto latest = read->Latest(std::to_string(key));
-      INFO(latest.status());
-      REQUIRE(latest.ok());
-      CHECK((latest->value == newest));
+      const auto latest = Must(read.Latest(std::to_string(key)));
+      CHECK((latest.value == newest));
     }
     CHECK(ReadTopic(&reader, "t") == ReadTopic(&log, "t"));
   }
@@ -206,7 +197,7 @@ TEST_CASE("a read-only log tracks compaction, key lookups and record deletion", 
       reader.NewConsumer({.topics = {"t"}, .auto_offset_reset = AutoOffsetReset::kNone});
   const int64_t end = topic->GetWatermarks(0)->high_watermark;
   REQUIRE(topic->DeleteRecords(0, end).ok());
-  REQUIRE(RefreshUntil(&reader, [&] { return read->GetWatermarks(0)->log_start_offset == end; }));
+  REQUIRE(RefreshUntil(&reader, [&] { return read.GetWatermarks(0)->log_start_offset == end; }));
   ConsumerRecords records;
   CHECK(ReasonOf(consumer->Poll(absl::ZeroDuration(), &records)) == ErrorReason::kBelowLogStart);
 }
@@ -286,10 +277,9 @@ TEST_CASE("in a read-only log, corruption fails reads of that partition only, un
   }
   std::filesystem::remove(place.directory() + "/segments/1-1/00000000000000000000.log");
   Log reader = OpenToRead(&place);
-  const auto bad = reader.OpenTopic("bad");
-  REQUIRE(bad.ok());
-  CHECK(absl::IsDataLoss(bad->GetWatermarks(1).status()));
-  CHECK(bad->GetWatermarks(0).ok());
+  const auto bad = Must(reader.OpenTopic("bad"));
+  CHECK(absl::IsDataLoss(bad.GetWatermarks(1).status()));
+  CHECK(bad.GetWatermarks(0).ok());
   auto consumer = reader.NewConsumer({.topics = {"bad"}});
   ConsumerRecords records;
   CHECK(absl::IsDataLoss(consumer->Poll(absl::ZeroDuration(), &records)));
@@ -304,7 +294,7 @@ TEST_CASE("in a read-only log, corruption fails reads of that partition only, un
     REQUIRE(log.OpenTopic("bad")->Append({.value = value, .partition = 1}).ok());
   }
   CHECK(RefreshUntil(
-      &reader, [&] { return bad->GetWatermarks(1).ok() && ReadTopic(&reader, "bad") == values; }));
+      &reader, [&] { return bad.GetWatermarks(1).ok() && ReadTopic(&reader, "bad") == values; }));
 }
 
 TEST_CASE("a read-only log keeps reading when its directory is replaced by a copy", "[scenario]") {
@@ -331,12 +321,11 @@ TEST_CASE("RunMaintenance refreshes a read-only log immediately and leaves no wo
   options.open_mode = OpenMode::kReadOnly;
   options.clock = &clock;
   Log reader = OpenLog(std::move(options));
-  const auto read = reader.OpenTopic("t");
-  REQUIRE(read.ok());
+  const auto read = Must(reader.OpenTopic("t"));
   for (int64_t end = 1; end <= 3; ++end) {
     REQUIRE(topic->Append({.value = "v"}).ok());
     REQUIRE(reader.RunMaintenance().ok());
-    CHECK(read->GetWatermarks(0)->high_watermark == end);
+    CHECK(read.GetWatermarks(0)->high_watermark == end);
     CHECK(reader.UntilMaintenance() > absl::ZeroDuration());
   }
 }

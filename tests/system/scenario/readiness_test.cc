@@ -30,9 +30,8 @@ struct Watched {
   explicit Watched(LogOptions options, ConsumerOptions consumer_options = {.topics = {"t"}})
       : log(OpenLog(std::move(options))) {
     topic = *log.OpenTopic("t", {.partitions = 3});
-    auto made = log.NewConsumer(std::move(consumer_options));
-    REQUIRE(made.ok());
-    consumer = *std::move(made);
+    auto made = Must(log.NewConsumer(std::move(consumer_options)));
+    consumer = std::move(made);
     fd = *consumer.ReadyFd();
   }
   void Append(int32_t partition = 0) {

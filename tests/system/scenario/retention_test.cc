@@ -31,14 +31,10 @@ class RetentionLog {
       if (event.kind == LogEvent::Kind::kUnreadDeleted) ++unread_deleted;
     };
     if (world_ == World::kMemoryFileSystem) options.file_system = &disk;
-    auto opened = Log::Open(options);
-    INFO(opened.status());
-    REQUIRE(opened.ok());
-    log = *std::move(opened);
-    auto made = log.OpenTopic("t", topic_options_);
-    INFO(made.status());
-    REQUIRE(made.ok());
-    topic = *std::move(made);
+    auto opened = Must(Log::Open(options));
+    log = std::move(opened);
+    auto made = Must(log.OpenTopic("t", topic_options_));
+    topic = std::move(made);
   }
   void Reopen() {
     REQUIRE(log.Close().ok());
@@ -64,22 +60,16 @@ class RetentionLog {
     REQUIRE(maintained.ok());
   }
   Watermarks Marks() {
-    const auto marks = topic.GetWatermarks(0);
-    REQUIRE(marks.ok());
-    return *marks;
+    const auto marks = Must(topic.GetWatermarks(0));
+    return marks;
   }
   int64_t start() { return Marks().log_start_offset; }
   int64_t end() { return Marks().high_watermark; }
   int64_t bytes() { return log.DescribeTopic("t")->partitions[0].bytes; }
   std::vector<int64_t> Offsets() {
     std::vector<int64_t> offsets;
-    auto consumer = log.NewConsumer({.topics = {"t"}});
-    REQUIRE(consumer.ok());
-    ConsumerRecords records;
-    do {
-      REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
-      for (const auto& record : records) offsets.push_back(record.offset());
-    } while (!records.caught_up());
+    auto consumer = Must(log.NewConsumer({.topics = {"t"}}));
+    Drain(consumer, [&](const RecordView& record) { offsets.push_back(record.offset()); });
     return offsets;
   }
 
@@ -417,8 +407,7 @@ TEST_CASE("a consumer whose next records were deleted follows auto_offset_reset"
   REQUIRE(none.ok());
   REQUIRE(earliest.ok());
   ConsumerRecords records;
-  ConsumerRecords held;
-  REQUIRE(earliest->Poll(absl::ZeroDuration(), &held).ok());
+  const ConsumerRecords held = MustPoll(*earliest);
   REQUIRE(held.size() == 2);
   // Seek, so that the consumer has none of the deleted records buffered.
   REQUIRE(earliest->Seek({"t", 0}, OffsetSpec::At(1)).ok());
@@ -430,10 +419,7 @@ TEST_CASE("a consumer whose next records were deleted follows auto_offset_reset"
   CHECK(ReasonOf(below) == ErrorReason::kBelowLogStart);
   CHECK(ActualOffset(below) == 4);
   std::vector<int64_t> offsets;
-  do {
-    REQUIRE(earliest->Poll(absl::ZeroDuration(), &records).ok());
-    for (const auto& record : records) offsets.push_back(record.offset());
-  } while (!records.caught_up());
+  Drain(*earliest, [&](const RecordView& record) { offsets.push_back(record.offset()); });
   CHECK(offsets == Range(4, 5));
 }
 
@@ -505,9 +491,8 @@ TEST_CASE("lookups by timestamp and count never return offsets below the log sta
   for (int i = 0; i < 10; ++i) world.Append(1, 10, absl::FromUnixMillis(1000 + i));
   REQUIRE(world.topic.DeleteRecords(0, 4).ok());
   const auto at = [&](const OffsetSpec& spec) {
-    const auto offsets = world.topic.ListOffsets(spec);
-    REQUIRE(offsets.ok());
-    return offsets->at(0).offset;
+    const auto offsets = Must(world.topic.ListOffsets(spec));
+    return offsets.at(0).offset;
   };
   CHECK(at(OffsetSpec::Earliest()) == 4);
   CHECK(at(OffsetSpec::ForTimestamp(absl::FromUnixMillis(1000))) == 4);

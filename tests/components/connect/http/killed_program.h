@@ -15,6 +15,7 @@
 #include "eventlog/eventlog.h"
 #include "support/catch.h"
 #include "support/paths.h"
+#include "support/polling.h"
 
 namespace eventlog::test {
 
@@ -55,11 +56,8 @@ inline RecordOffsets RecordOffsetsIn(const std::string& directory) {
   if (!log.ok() || log->ListTopics()->empty()) return {};
   Consumer consumer = *log->NewConsumer({.topics = {"clicks"}, .until = OffsetSpec::Latest()});
   RecordOffsets places;
-  ConsumerRecords records;
-  do {
-    REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
-    for (const RecordView& record : records) places.emplace(record.partition(), record.offset());
-  } while (!records.caught_up());
+  Drain(consumer,
+        [&](const RecordView& record) { places.emplace(record.partition(), record.offset()); });
   return places;
 }
 

@@ -104,8 +104,7 @@ TEST_CASE("a file that stays in use is reported as such", "[windows]") {
 
 TEST_CASE("a locked directory stays locked if its lock file is removed", "[windows]") {
   const test::TempDir directory;
-  auto lock = files->LockDirectory(directory.path());
-  REQUIRE(lock.ok());
+  auto lock = test::Must(files->LockDirectory(directory.path()));
   CHECK(*FindPosixLockHolder(directory.path()) ==
         "process " + std::to_string(GetCurrentProcessId()));
   CHECK(ReasonOf(files->LockDirectory(directory.path()).status()) == ErrorReason::kLocked);
@@ -113,7 +112,7 @@ TEST_CASE("a locked directory stays locked if its lock file is removed", "[windo
   REQUIRE(files->Rename(directory / "lock", directory / "removed").ok());
   CHECK_THAT(files->LockDirectory(directory.path()).status().ToString(),
              Catch::Contains("the lock file was removed"));
-  lock->reset();
+  lock.reset();
   CHECK(*FindPosixLockHolder(directory.path()) == std::nullopt);
   CHECK(files->LockDirectory(directory.path()).ok());
 }
