@@ -38,8 +38,8 @@ void AddRedrive(CLI::App* queue, Action* action) {
   static QueueRedriveCommand command;
   CLI::App* sub = AddLogCommand(
       queue, "redrive", "Append a queue's dead letters to their original topics again",
-      "Each dead letter becomes a new record at the end of its original partition, so every\n"
-      "consumer of the topic receives it. The dead letters are then deleted. If one cannot be\n"
+      "Each dead job becomes a new record at the end of its original partition, which only\n"
+      "its own queue receives. The dead letters are then deleted. If one cannot be\n"
       "appended, for example because its topic was deleted, it is reported and kept, and the\n"
       "exit code is 1.\n"
       "Example:\n  eventlog queue redrive shop mailer",

@@ -64,7 +64,7 @@ int Main(int argc, char** argv) {
   CLI::App app(
       "Inspect, write and read an eventlog directory.\n"
       "Read-only commands work while another process has the log open. Commands that modify\n"
-      "the log open it in shared mode, except serve and recover, which need exclusive access.");
+      "the log open it in shared mode, except recover and serve without --shared.");
   app.name("eventlog");
   KeepLineBreaks(app.get_formatter().get());
   app.set_version_flag("--version", "eventlog " EVENTLOG_VERSION);

@@ -47,23 +47,45 @@ std::string RoffLines(const std::string& text) {
   return absl::StrCat(".PP\n.nf\n", Roff(text), "\n.fi\n");
 }
 
-std::string RoffOption(const CLI::Option& option) {
-  std::string value = option.get_type_size() == 0 ? "" : " " + option.get_type_name();
-  if (option.get_positional()) value = "";
-  if (option.nonpositional() && option.get_required()) value += " (required)";
-  return absl::StrCat(".TP\n\\fB", Roff(option.get_name(false, true)), "\\fR", Roff(value), "\n",
-                      Roff(option.get_description(), "\n.br\n"), "\n");
+// Returns what follows the option's name, such as " N (required)".
+std::string ValueOf(const CLI::Option& option) {
+  if (option.get_positional()) return "";
+  return absl::StrCat(option.get_type_size() == 0 ? "" : " " + option.get_type_name(),
+                      option.get_required() ? " (required)" : "");
 }
 
-std::string RoffCommand(const CLI::App& command, const std::string& name) {
+std::string UsageOf(const CLI::App& command, const std::string& name) {
   // The label and the line breaks around the usage depend on the version of CLI11.
   std::string usage = CLI::Formatter().make_usage(&command, name);
   usage.erase(0, usage.find(name));
   absl::StripTrailingAsciiWhitespace(&usage);
-  std::string text =
-      absl::StrCat(".SS\n", Roff(usage), "\n", Roff(command.get_description()), ".\n");
+  return usage;
+}
+
+std::string RoffOption(const CLI::Option& option) {
+  return absl::StrCat(".TP\n\\fB", Roff(option.get_name(false, true)), "\\fR",
+                      Roff(ValueOf(option)), "\n", Roff(option.get_description(), "\n.br\n"), "\n");
+}
+
+std::string RoffCommand(const CLI::App& command, const std::string& name) {
+  std::string text = absl::StrCat(".SS\n", Roff(UsageOf(command, name)), "\n",
+                                  Roff(command.get_description()), ".\n");
   for (const CLI::Option* option : OptionsOf(command)) text += RoffOption(*option);
   return text + RoffLines(command.get_footer());
+}
+
+std::string MarkdownLines(const std::string& text) {
+  return absl::StrCat("\n```text\n", text, "\n```\n");
+}
+
+std::string MarkdownCommand(const CLI::App& command, const std::string& name) {
+  std::string lines = UsageOf(command, name) + "\n";
+  for (const CLI::Option* option : OptionsOf(command)) {
+    absl::StrAppend(&lines, "\n", option->get_name(false, true), ValueOf(*option), "\n    ",
+                    absl::StrReplaceAll(option->get_description(), {{"\n", "\n    "}}));
+  }
+  return absl::StrCat("\n## ", name, "\n\n", command.get_description(), ".\n",
+                      MarkdownLines(absl::StrCat(lines, "\n\n", command.get_footer())));
 }
 
 // Returns one entry of the bash script's completion table. It maps the partial command line
@@ -109,6 +131,15 @@ std::string ManualPage(const CLI::App& app) {
   return page;
 }
 
+std::string MarkdownPage(const CLI::App& app) {
+  std::string page = absl::StrCat("# CLI\n\nThis page is generated from the CLI's `--help`.\n\n",
+                                  app.get_description(), "\n", MarkdownLines(app.get_footer()));
+  ForEachCommand(app, "eventlog", [&](const CLI::App& command, const std::string& name) {
+    page += MarkdownCommand(command, name);
+  });
+  return page;
+}
+
 std::string BashCompletion(const CLI::App& app) {
   return absl::StrCat(R"(# Completes the command line of eventlog in bash.
 _eventlog() {
@@ -130,14 +161,15 @@ complete -o default -F _eventlog eventlog
 
 void AddGenerate(CLI::App* app, Action* action) {
   static std::string page;
-  CLI::App* sub =
-      app->add_subcommand("generate", "Print the man page or the bash completion script");
+  CLI::App* sub = app->add_subcommand("generate", "Print the manual or the bash completion script");
   sub->group("");
-  sub->add_option("PAGE", page)->required()->check(CLI::IsMember({"man", "bash"}));
+  sub->add_option("PAGE", page)->required()->check(CLI::IsMember({"man", "markdown", "bash"}));
   sub->callback([=] {
     *action = [=](Output* output) -> absl::StatusOr<int> {
-      const absl::Status printed =
-          output->Append(page == "man" ? ManualPage(*app) : BashCompletion(*app));
+      const auto generate = page == "man"    ? ManualPage
+                            : page == "bash" ? BashCompletion
+                                             : MarkdownPage;
+      const absl::Status printed = output->Append(generate(*app));
       if (!printed.ok()) return printed;
       return kExitGood;
     };

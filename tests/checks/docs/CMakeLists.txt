@@ -21,6 +21,8 @@ endif()
 
 add_test(NAME "docs: the pages in docs/reference are up to date"
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/reference.py --check)
+add_test(NAME "docs: the manual is within its word budgets"
+  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/budgets.py)
 add_test(NAME "docs: the API reference builds without warnings"
   COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/api_reference.sh ${PROJECT_SOURCE_DIR}
           ${CMAKE_CURRENT_BINARY_DIR}/api_reference)
@@ -28,9 +30,24 @@ add_test(NAME "docs: every cpp block compiles"
   COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/cpp_blocks.sh ${PROJECT_SOURCE_DIR}
           ${CMAKE_CURRENT_BINARY_DIR} ${CMAKE_CXX_COMPILER} ${flags})
 set_tests_properties(
-  "docs: the pages in docs/reference are up to date"
+  "docs: the pages in docs/reference are up to date" "docs: the manual is within its word budgets"
   "docs: the API reference builds without warnings" "docs: every cpp block compiles"
   PROPERTIES LABELS docs TIMEOUT 300 SKIP_RETURN_CODE 77)
+
+# generated_page(<page> <command>...): tests that the command prints docs/reference/<page>.
+function(generated_page page)
+  add_test(NAME "docs: ${page} is up to date, as ./dev docs generates it"
+    COMMAND sh -c [["$@" | diff -u "$0" -]] ${PROJECT_SOURCE_DIR}/docs/reference/${page} ${ARGN})
+  set_tests_properties("docs: ${page} is up to date, as ./dev docs generates it"
+    PROPERTIES LABELS docs)
+endfunction()
+if(TARGET eventlog_tool AND TARGET eventlog_pipeline AND EVENTLOG_BUILD_KAFKA)
+  generated_page(cli.md $<TARGET_FILE:eventlog_tool> generate markdown)
+endif()
+if(EVENTLOG_PYTHON)
+  list(GET EVENTLOG_PYTHON 0 python)
+  generated_page(python.md ${python} ${CMAKE_CURRENT_SOURCE_DIR}/python_reference.py)
+endif()
 
 # An instrumented library needs link flags that the tutorial does not pass.
 if(EVENTLOG_INSTALL AND EVENTLOG_BUILD_TOOL AND NOT EVENTLOG_SANITIZE AND NOT EVENTLOG_COVERAGE)

@@ -6,7 +6,7 @@ source=$1 output=$2
 shift 2
 mkdir -p "$output"
 awk -f "$source/tests/checks/docs/cpp_blocks.awk" \
-  "$source"/*.md "$source"/docs/*.md "$source"/docs/howto/*.md "$source"/include/eventlog/*.h \
-  >"$output/cpp_blocks.cc"
+  "$source"/*.md "$source"/docs/*.md "$source"/docs/*/*.md "$source"/include/eventlog/*.h \
+  "$source"/include/eventlog/event_store/*.h >"$output/cpp_blocks.cc"
 "$@" -fsyntax-only "$output/cpp_blocks.cc"
 head -n 1 "$output/cpp_blocks.cc"

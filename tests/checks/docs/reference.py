@@ -33,18 +33,18 @@ def tests_by_tag() -> dict[str, list[str]]:
 def promises() -> str:
     page = """# Tests for each guarantee
 
-This page lists the tests of each guarantee in [guarantees.md](../guarantees.md#promises). A link without a test name
+This generated page lists the tests of each [guarantee](guarantees.md#promises). A link without a test name
 refers to the whole file.
 """
     tests = tests_by_tag()
-    text = (ROOT / "docs/guarantees.md").read_text()
+    text = (ROOT / "docs/reference/guarantees.md").read_text()
     point = r'^### (.+)|^- <a id="([\w-]+)"></a>\*\*((?s:.+?))[.,:]?\*\*'
     for heading, name, promise in re.findall(point, text, re.MULTILINE):
         if heading:
             page += f"\n## {heading}\n\n| guarantee | verified by |\n|---|---|\n"
         else:
             title = " ".join(promise.split())
-            page += rows(f"[{title}](../guarantees.md#{name})", tests["promise:" + name])
+            page += rows(f"[{title}](guarantees.md#{name})", tests["promise:" + name])
     page += "\n## Rules of the format\n\nThe rules are defined in [format.md](../format.md#recovery).\n"
     page += "\n| rule | verified by |\n|---|---|\n"
     for name in re.findall(r'^- <a id="(R\d+)">', (ROOT / "docs/format.md").read_text(), re.MULTILINE):
@@ -139,17 +139,17 @@ def modes() -> str:
     """The table that the campaign in tests/system/modes checks."""
     page = """# Supported modes
 
-This page shows which features work in each mode of a log. A [campaign](../reliability.md#campaigns) checks every cell
-while it kills and suspends processes.
+This generated page shows which features work in each mode of a log. A [campaign](../testing.md#campaigns) checks
+every cell while it kills and suspends processes.
 
 | Mode | Log |
 |---|---|
 | memory | Opened with `memory` |
 | disk | Opened by one process, with a `directory` |
-| owner, guest | The first and any further process of a [shared log](../howto/other-process.md) |
-| read-only | Opened with [`OpenMode::kReadOnly`](../howto/other-process.md#read-only-access) |
-| leader, follower | A [replica](../replication.md) |
-| restored | [Restored](../backup.md) from a backup that lacks the newest records |
+| owner, guest | The first and any further process of a [shared log](shared-logs.md) |
+| read-only | Opened with [`OpenMode::kReadOnly`](shared-logs.md#read-only-access) |
+| leader, follower | A [replica](../guides/replication.md) |
+| restored | [Restored](../guides/backup.md) from a backup that lacks the newest records |
 
 ## Features
 
@@ -175,7 +175,7 @@ while it kills and suspends processes.
 ## Errors and notes
 
 A read-only log rejects with `READ_ONLY`, and a follower with `NOT_LEADER`, except as listed here. An error is an
-[`ErrorReason`](../operations.md#errors), a status code, or the error that a Kafka client receives.
+[`ErrorReason`](errors.md), a status code, or the error that a Kafka client receives.
 
 | Feature | Mode | Error | Note |
 |---|---|---|---|

@@ -284,12 +284,12 @@ TEST_CASE("lint reports an error reason that is not documented", "[tidy]") {
       "enum class A {\n  kNone = 0,\n  kLocked = 1,  // why\n"
       "  kOld = 2,  // reserved\n};\n";
   const auto found = [&](const std::string& page) {
-    return Found(CheckErrorsAreExplained, "docs/operations.md", page,
+    return Found(CheckErrorsAreExplained, "docs/reference/errors.md", page,
                  {{"include/eventlog/errors.h", errors}});
   };
   CHECK(found("| `kLocked` |\n").empty());
   CHECK(found("| `kLockedOut` |\n") ==
-        "include/eventlog/errors.h:3: kLocked is not in docs/operations.md");
+        "include/eventlog/errors.h:3: kLocked is not in docs/reference/errors.md");
 }
 
 TEST_CASE("lint reports a documented guarantee without a test, and a test tag without a guarantee",
@@ -300,17 +300,18 @@ TEST_CASE("lint reports a documented guarantee without a test, and a test tag wi
   const auto found = [&](const std::string& ids, const std::string& more = "") {
     std::string tags;  // in two pieces, because this file is checked too
     for (const char id : ids) tags += std::string("[promise") + (id == 'l' ? ":logs]" : ":ends]");
-    return Found(CheckPromisesAreTested, "docs/guarantees.md", promises + more,
+    return Found(CheckPromisesAreTested, "docs/reference/guarantees.md", promises + more,
                  {{"tests/core/log/a_test.cc", "TEST_CASE(\"a log logs\", \"" + tags + "\") {}"}});
   };
   CHECK(found("le").empty());
-  CHECK(found("l") == "docs/guarantees.md:4: no test has the tag [promise" + std::string(":ends]"));
+  CHECK(found("l") ==
+        "docs/reference/guarantees.md:4: no test has the tag [promise" + std::string(":ends]"));
   CHECK(found("le", "- **Without an id.**\n") ==
-        "docs/guarantees.md:5: has no id for tests to refer to");
+        "docs/reference/guarantees.md:5: has no id for tests to refer to");
   CHECK(found("le", "## Limits\n- **None.**\n").empty());
-  CHECK(Found(CheckPromisesAreTested, "docs/guarantees.md", "",
+  CHECK(Found(CheckPromisesAreTested, "docs/reference/guarantees.md", "",
               {{"tests/a_test.sh", "\n# [promise" + std::string(":logs]")}}) ==
-        "tests/a_test.sh:2: docs/guarantees.md has no id logs");
+        "tests/a_test.sh:2: docs/reference/guarantees.md has no id logs");
 }
 
 }  // namespace

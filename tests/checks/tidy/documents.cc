@@ -183,7 +183,7 @@ Problems CheckErrorsAreExplained(const Tree& tree) {
     return file == tree.end() ? std::string_view() : std::string_view(file->text);
   };
   constexpr std::string_view kErrors = "include/eventlog/errors.h";
-  const std::string_view page = text_of("docs/operations.md");
+  const std::string_view page = text_of("docs/reference/errors.md");
   Problems problems;
   int number = 0;
   for (const std::string_view line : Lines(text_of(kErrors))) {
@@ -193,7 +193,7 @@ Problems CheckErrorsAreExplained(const Tree& tree) {
     if (line.find("// reserved") != kNone) continue;
     if (page.find("`" + std::string(reason) + "`") != kNone) continue;
     problems.push_back(
-        Problem(kErrors, number, std::string(reason) + " is not in docs/operations.md"));
+        Problem(kErrors, number, std::string(reason) + " is not in docs/reference/errors.md"));
   }
   return problems;
 }

@@ -63,7 +63,7 @@ Problems CheckTags(const Tree& tree, const List& list) {
 }  // namespace
 
 Problems CheckPromisesAreTested(const Tree& tree) {
-  return CheckTags(tree, {"docs/guarantees.md", "## Promises", "promise"});
+  return CheckTags(tree, {"docs/reference/guarantees.md", "## Promises", "promise"});
 }
 
 Problems CheckRulesAreTested(const Tree& tree) {

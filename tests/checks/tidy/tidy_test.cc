@@ -49,7 +49,7 @@ TEST_CASE("no link in a document is dead", "[tidy]") { Holds(CheckLinks); }
 TEST_CASE("every path that a document or comment names exists", "[tidy]") {
   Holds(CheckNamedPaths);
 }
-TEST_CASE("every error reason is documented in docs/operations.md", "[tidy]") {
+TEST_CASE("every error reason is documented in docs/reference/errors.md", "[tidy]") {
   Holds(CheckErrorsAreExplained);
 }
 TEST_CASE("every rule of the format has a test", "[tidy]") { Holds(CheckRulesAreTested); }

@@ -26,11 +26,9 @@ set_tests_properties("open_kafka: the OpenKafka tests pass against Apache Kafka"
   PROPERTIES LABELS open_kafka TIMEOUT 300 SKIP_RETURN_CODE 77)
 
 # Extract the documentation examples that pages_test.cc runs.
-set(pages ${PROJECT_SOURCE_DIR}/README.md)
-foreach(page consumer-groups event-loop outbox)
-  list(APPEND pages ${PROJECT_SOURCE_DIR}/docs/howto/${page}.md)
-endforeach()
-set(blocks "README:1 consumer_groups:1 event_loop:1 event_loop:2 outbox:3 outbox:4")
+set(pages tutorial-cpp.md guides/topics.md guides/cpp.md reference/outbox-rules.md)
+list(TRANSFORM pages PREPEND ${PROJECT_SOURCE_DIR}/docs/)
+set(blocks "tutorial_cpp:1 topics:1 cpp:1 cpp:2 outbox_rules:1 outbox_rules:2")
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/pages.inc)
 execute_process(
   COMMAND awk -v want=${blocks} -f ${CMAKE_CURRENT_SOURCE_DIR}/pages.awk ${pages}

@@ -1,7 +1,7 @@
 # Converts the cpp blocks of Markdown pages to runnable functions. `want` lists the blocks, such as
-# "event_loop:2" for the second block of event-loop.md. A block with an #include is a whole file,
-# and its functions go into the namespace event_loop2. Any other block becomes the body of
-# event_loop2::Piece, where `log`, `orders` and `producer` are in scope. Only the line that opens
+# "outbox_rules:2" for the second block of outbox-rules.md. A block with an #include is a whole file,
+# and its functions go into the namespace outbox_rules2. Any other block becomes the body of
+# outbox_rules2::Piece, where `log`, `orders` and `producer` are in scope. Only the line that opens
 # the log directory is replaced.
 FNR == 1 {
   page = FILENAME

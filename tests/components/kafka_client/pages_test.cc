@@ -1,4 +1,4 @@
-// Runs the examples of the README and three how-to pages on a local log and on a cluster. Only the
+// Runs the examples of the tutorial and three other pages on a local log and on a cluster. Only the
 // line that opens the log differs.
 #include "components/kafka_client/pages.inc"
 
@@ -27,11 +27,11 @@ namespace {
 
 constexpr absl::Duration kTimeout = absl::Seconds(60);
 
-// Returns the output of README1::Run.
+// Returns the output of tutorial_cpp1::Run.
 std::string RunReadme() {
   std::ostringstream printed;
   std::streambuf* const before = std::cout.rdbuf(printed.rdbuf());
-  const absl::Status status = README1::Run();
+  const absl::Status status = tutorial_cpp1::Run();
   std::cout.rdbuf(before);
   INFO(status);
   CHECK(status.ok());
@@ -73,21 +73,21 @@ TEST_CASE("the documentation examples run on a local log and on a cluster") {
   // event-loop.md
   Consumer consumer = *log.NewConsumer({.group = "loop", .topics = {"orders"}});
   absl::Status ended;
-  std::thread loop([&] { ended = event_loop1::Loop(consumer); });
-  CHECK(event_loop2::Piece(log, orders, producer).ok());
+  std::thread loop([&] { ended = cpp1::Loop(consumer); });
+  CHECK(cpp2::Piece(log, orders, producer).ok());
   consumer.Wakeup();
   loop.join();
   CHECK(absl::IsCancelled(ended));
 
-  // outbox.md
-  CHECK(outbox3::Piece(log, orders, producer).ok());
+  // outbox-rules.md
+  CHECK(outbox_rules1::Piece(log, orders, producer).ok());
   const TopicPartitionOffset sent = {.topic = "outbox", .partition = 0, .offset = 1};
   REQUIRE(log.AlterOffsets("webhook", {&sent, 1}).ok());
-  CHECK(outbox4::Piece(log, orders, producer).ok());
+  CHECK(outbox_rules2::Piece(log, orders, producer).ok());
   CHECK(log.OpenTopic("outbox")->GetWatermarks(0)->log_start_offset == 1);
 
   // consumer-groups.md
-  std::thread worker([&] { ended = consumer_groups1::Work(log); });
+  std::thread worker([&] { ended = topics1::Work(log); });
   AwaitGroup(log, "billing", "shop.returns");
   CHECK(log.Close().ok());
   worker.join();

@@ -1,4 +1,4 @@
-"""Tests that the examples in docs/python work as printed.
+"""Tests that the Python examples of the documentation work as printed.
 
 A `python` block is written to the file that its first line names. A `console` block has commands after "$ " and their
 output, where "..." matches anything. "^C" interrupts a command once it has printed the preceding lines, and "&" leaves
@@ -86,14 +86,28 @@ def read(name: str) -> str:
     return (ROOT / name).read_text("utf-8")
 
 
-@pytest.mark.parametrize(("name", "commands"), [("tutorial", 11), ("jobs", 10), ("outbox", 6), ("event-store", 4)])
+def python_blocks(name: str) -> list[str]:
+    return re.findall(r"^```python\n(.*?)^```", read(name), re.DOTALL | re.MULTILINE)
+
+
+@pytest.mark.parametrize(
+    ("name", "commands"),
+    [
+        ("tutorial-python", 11),
+        ("guides/event-sourcing", 4),
+        ("guides/jobs", 9),
+        ("guides/outbox", 4),
+        ("guides/topics", 2),
+        ("reference/outbox-rules", 1),
+    ],
+)
 def test_a_page_works_as_printed(tmp_path: Path, processes: Processes, name: str, commands: int) -> None:
-    assert Terminal(processes, tmp_path).follow(read(f"docs/python/{name}.md")) == commands
+    assert Terminal(processes, tmp_path).follow(read(f"docs/{name}.md")) == commands
 
 
 def test_the_event_store_examples_pass_strict_type_checks(tmp_path: Path, processes: Processes) -> None:
     pytest.importorskip("mypy")
-    for block in re.findall(r"^```python\n(.*?)^```", read("docs/python/event-store.md"), re.DOTALL | re.MULTILINE):
+    for block in python_blocks("docs/guides/event-sourcing.md"):
         (tmp_path / block.split()[1]).write_text(block, "utf-8")
     # The drivers that the package imports for its own use would take most of the time.
     config = f"[mypy]\nstrict = True\nno_site_packages = True\nfollow_imports = silent\nmypy_path = {PACKAGE}\n"
@@ -107,7 +121,8 @@ def test_documented_web_services_work_with_several_workers(tmp_path: Path, proce
         if importlib.util.find_spec(package) is None:
             pytest.skip(f"{package} is not installed")
     ports = {"8000": free_port(), "8001": free_port(), "8002": free_port()}
-    page = re.sub("800[012]", lambda port: ports[port[0]], read("docs/python/web.md"))
+    page = read("docs/guides/django-and-fastapi.md").split("\n## Events in FastAPI\n")[1]
+    page = re.sub("800[012]", lambda port: ports[port[0]], page)
     terminal = Terminal(processes, tmp_path)
     assert terminal.follow(page) == 8
 
@@ -131,9 +146,15 @@ def test_documented_web_services_work_with_several_workers(tmp_path: Path, proce
         assert sorted(clients.map(place, [ports["8001"]] * 50)) == list(range(102, 152))
 
 
-@pytest.mark.parametrize("page", ["packages/python-library/README.md", "README.md"])
-def test_readme_example_can_run_twice(tmp_path: Path, processes: Processes, page: str) -> None:
-    [program] = re.findall(r"^```python\n(.*?)^```", read(page), re.DOTALL | re.MULTILINE)
+def test_the_example_of_the_readme_survives_its_kill(tmp_path: Path, processes: Processes) -> None:
+    [program] = python_blocks("README.md")
+    shop = [sys.executable, "-c", program]
+    assert processes.run(*shop, "ann", "bob", "eve", cwd=tmp_path).finish() == (-signal.SIGKILL, "")
+    assert processes.run(*shop, cwd=tmp_path).finish() == (0, "['ann', 'bob', 'eve']\n")
+
+
+def test_the_example_of_the_package_can_run_twice(tmp_path: Path, processes: Processes) -> None:
+    [program] = python_blocks("packages/python-library/README.md")
     first, second = (processes.run(sys.executable, "-c", program, cwd=tmp_path).finish() for _ in range(2))
     assert first == second and first[0] == 0 and first[1].startswith("ann two apples\n")
 

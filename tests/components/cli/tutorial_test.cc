@@ -1,4 +1,4 @@
-// Runs the commands in docs/first-session.md and compares their output with the output shown in
+// Runs the commands in docs/tutorial-cli.md and compares their output with the output shown in
 // that document.
 #include <stdlib.h>
 
@@ -75,8 +75,8 @@ std::vector<std::string> RunInOneShell(const std::vector<Step>& steps, const Tem
   return outputs;
 }
 
-TEST_CASE("the commands in first-session.md print the documented output", "[cli]") {
-  const std::vector<Step> steps = ReadTranscript(SourcePath("docs/first-session.md"));
+TEST_CASE("the commands in tutorial-cli.md print the documented output", "[cli]") {
+  const std::vector<Step> steps = ReadTranscript(SourcePath("docs/tutorial-cli.md"));
   REQUIRE(steps.size() > 15);
   const TempDir directory;
   const std::vector<std::string> outputs = RunInOneShell(steps, directory);
