@@ -18,7 +18,7 @@ void eventlog::test::Skip(const std::string& reason) {
 }
 
 int main(int argc, char** argv) {
-  constexpr int kSkipped = 77;
+  constexpr int kSkipped = 4;  // Catch2 3 makes ctest expect this code
   if (Catch::Session().run(argc, argv) != 0) return 1;
   return has_skipped ? kSkipped : 0;
 }

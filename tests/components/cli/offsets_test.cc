@@ -22,16 +22,16 @@ TEST_CASE("LookUpOffsets resolves a position in one partition or in all", "[cli]
   Log log = MakeLog(directory / "log");
   const auto all = test::Must(LookUpOffsets(&log, "t", {}, {OffsetArg::Kind::kEnd}));
   REQUIRE(all.size() == 2);
-  CHECK((all)[0].offset == 0);
-  CHECK((all)[1].offset == 5);
+  CHECK(all[0].offset == 0);
+  CHECK(all[1].offset == 5);
   const auto one = test::Must(LookUpOffsets(&log, "t", 1, {OffsetArg::Kind::kOffset, 3}));
   REQUIRE(one.size() == 1);
-  CHECK((one)[0].partition == 1);
-  CHECK((one)[0].offset == 3);
+  CHECK(one[0].partition == 1);
+  CHECK(one[0].offset == 3);
   const auto nearest = test::Must(LookUpOffsets(&log, "t", {}, {OffsetArg::Kind::kOffset, 3}));
   REQUIRE(nearest.size() == 2);
-  CHECK((nearest)[0].offset == 0);
-  CHECK((nearest)[1].offset == 3);
+  CHECK(nearest[0].offset == 0);
+  CHECK(nearest[1].offset == 3);
   for (const std::optional<int32_t> partition : {std::optional(0), std::optional<int32_t>()}) {
     CHECK(ReasonOf(LookUpOffsets(&log, "t", partition, {OffsetArg::Kind::kOffset, 6}).status()) ==
           ErrorReason::kBeyondHighWatermark);

@@ -176,13 +176,13 @@ TEST_CASE("StoredPartition stops at a torn last batch but reports earlier corrup
   test::WriteFileText(last, test::ReadFileText(last) + "torn bytes");
   StoredPartition partition = fixture.Open();
   CHECK(partition.end_offset() == 300);
-  const std::string second = internal::SegmentPath(fixture.partition_path(), (bases)[1]);
+  const std::string second = internal::SegmentPath(fixture.partition_path(), bases[1]);
   const std::string good = test::ReadFileText(second);
   for (const std::size_t at : {std::size_t{60}, std::size_t{200}, good.size() - 1}) {
     test::FlipByte(second, at);
     partition = fixture.Open();
     absl::Status status;
-    for (int64_t offset = (bases)[1].base_offset; status.ok() && offset < (bases)[2].base_offset;) {
+    for (int64_t offset = bases[1].base_offset; status.ok() && offset < bases[2].base_offset;) {
       const auto read = partition.Read(offset);
       status = read.status();
       if (read.ok()) offset = read->next_offset;
@@ -191,7 +191,7 @@ TEST_CASE("StoredPartition stops at a torn last batch but reports earlier corrup
     test::WriteFileText(second, good);
   }
   std::filesystem::remove(second);
-  CHECK(absl::IsDataLoss(fixture.Open().Read((bases)[1].base_offset).status()));
+  CHECK(absl::IsDataLoss(fixture.Open().Read(bases[1].base_offset).status()));
 }
 
 TEST_CASE("StoredPartition neither returns nor counts records removed by compaction", "[inspect]") {

@@ -276,10 +276,10 @@ TEST_CASE("a mapping is shared with the file", "[io]") {
   auto file = MakeFile(fs, directory / "a", "hello world");
   auto mapped = Must(file->MapShared(5));
   CHECK(std::string(mapped.data(), mapped.size()) == "hello");
-  (mapped)[0] = 'J';
+  mapped[0] = 'J';
   CHECK(Contents(fs, directory / "a") == "Jello world");
   CHECK(Write(file.get(), 1, "u").ok());
-  CHECK((mapped)[1] == 'u');
+  CHECK(mapped[1] == 'u');
 }
 
 TEST_CASE("MapShared rejects an invalid size, a second mapping and a read-only file", "[io]") {

@@ -179,7 +179,7 @@ TEST_CASE("a group resumes from its latest committed offset after each restart",
     REQUIRE(consumer.Commit().ok());
     const auto committed = Must(log.CommittedOffsets("g"));
     REQUIRE(committed.size() == 2);
-    CHECK((committed)[1].offset == (round + 1) * 5);
+    CHECK(committed[1].offset == (round + 1) * 5);
     CHECK(*log.ListGroups() == std::vector<std::string>{"g"});
   }
 }
