@@ -119,7 +119,7 @@ class EventStore {
   // Returns the head and the unfinished work.
   [[nodiscard]] absl::StatusOr<EventStoreDescription> Describe() const;
   // Returns stream names, types or tags of visible events, sorted. Reads every event, with memory
-  // for only the result.
+  // for only the result, because the index has only hashes of the names.
   [[nodiscard]] absl::StatusOr<std::vector<NameSummary>> ListNames(const NameQuery& query) const;
   // Returns every erasure that has begun, oldest first.
   [[nodiscard]] absl::StatusOr<std::vector<ErasureSummary>> ListErasures() const;

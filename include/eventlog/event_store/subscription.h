@@ -58,7 +58,8 @@ class EventSubscription {
   // Refills `page` with the next events, and advances the checkpoint. The page never ends inside a
   // commit. Waits up to `timeout` if nothing was appended. Returns an empty page early if only
   // events that do not match were appended, so that the caller can commit the new checkpoint.
-  // While that keeps happening, it first pauses for up to 20 ms of the timeout.
+  // While that keeps happening, it first pauses for up to 20 ms of the timeout, so that it does
+  // not slow the writers.
   // Cancelled (kWokenUp). After an error the page is empty and the checkpoint is unchanged.
   //
   // A subscription can lose its name in a failover (see Consumer::CheckMembership). Its commits are

@@ -238,8 +238,9 @@ class Log:
         the task's exception, the job is done. If entering `around_child` fails, this raises. Without `processes`, that
         hook is not called.
 
-        On the main thread, a signal lets the jobs of all runs in the process finish. A second one logs the jobs that
-        are still running, and raises `KeyboardInterrupt` or `SystemExit`.
+        On the main thread, a signal lets the jobs of all runs in the process finish. After Ctrl-C, this then raises
+        `KeyboardInterrupt`. A second signal logs the jobs that are still running, and raises `KeyboardInterrupt` or
+        `SystemExit`.
         """
         capacity = Capacity(threads, processes, concurrency, max_jobs)
         states = self._states_of(queues)
@@ -257,7 +258,8 @@ class Log:
 
         Leaving the block waits for the running jobs. If the worker fails, it logs the error and restarts. A thread
         whose task ignores its time limit is replaced. It handles no signals, and ignores the `timeout` of the queues.
-        It enqueues scheduled tasks too. A failed worker restarts after five seconds.
+        It enqueues scheduled tasks too. A failed worker restarts after five seconds. While all threads are busy, no new
+        job starts, even for an `async def` task, so raise `threads` if you have slow tasks that are not `async`.
         """
         from eventlog._worker.working import working
 

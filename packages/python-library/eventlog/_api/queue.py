@@ -104,6 +104,7 @@ class Queue(Reader):
         time_limit: a try that takes longer fails with `TimeLimitExceeded`. cron or every: the workers enqueue the task
         on this schedule, in the time zone `zone`; `missed` selects what happens after downtime. overlap: True makes
         each tick an independent job, as `missed="all"` does. Otherwise ticks run one at a time, and do not accumulate.
+        An invalid schedule raises `ValueError` when the task is declared.
         """
         if tries is not None:
             check_number(tries, "tries", 1, 1_000_000)

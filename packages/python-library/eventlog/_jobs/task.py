@@ -95,10 +95,10 @@ class Task[**P, R]:
     ) -> TrackedTask[P, Any]:
         """Returns a variant of the task whose `put` returns a `JobRef`, and whose jobs store their results.
 
-        at, delay: when the job becomes due. unique: jobs of this task with the same string run one at a time. While one
-        waits to start or to be retried, `put` returns it instead of storing another. unique_until: with "end", so does
-        a running one; with "start", one that is scheduled for a later time does not. headers: for `Job.headers`, such
-        as a request's ID.
+        at, delay: when the job becomes due. unique: jobs of this task with the same string run one at a time and in
+        order, across processes. While one waits to start or to be retried, `put` returns it instead of storing another.
+        unique_until: with "end", so does a running one; with "start", one that is scheduled for a later time does not.
+        headers: for `Job.headers`, such as a request's ID.
 
         By default, a running unique job may have read old data, so `put` stores one more, which starts after it. A
         redrive does not check for duplicates. The first use of `unique` enables the key index of the queue's topic. A

@@ -88,7 +88,8 @@ class Topic:
     ) -> Awaitable[int]:
         """`append` for asyncio: `offset = await orders.send("placed")`.
 
-        When this returns, the record is queued after those sent earlier. Cancelling does not stop the append.
+        When this returns, the record is queued after those sent earlier. Cancelling does not stop the append. The
+        record stays in memory until it is acknowledged, so await the result to limit memory use.
         """
         draft = Draft(value, key, traced(headers) if tracers else headers, timestamp, partition, expected_version)
         return self._log.session.send(self._native, draft)
