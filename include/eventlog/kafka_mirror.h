@@ -87,7 +87,8 @@ class KafkaMirror {
   [[nodiscard]] static absl::StatusOr<std::vector<std::string>> FindObstacles(
       Log& log, const KafkaMirrorOptions& options);
   // Like FindObstacles, and also lists what HandOver would strand: unfinished and dead jobs, open
-  // transactions, event stores, source connectors, and sink connectors that lag.
+  // transactions, event stores, source connectors, and sink connectors that lag. The next tick of a
+  // schedule is an unfinished job. Dead jobs count only in a queue's default dead-letter topic.
   [[nodiscard]] static absl::StatusOr<std::vector<std::string>> FindHandOverObstacles(
       Log& log, const KafkaMirrorOptions& options);
 
