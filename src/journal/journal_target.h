@@ -3,7 +3,7 @@
 //
 // The target starts at 4 MiB. It is raised, up to journal_bytes, if the previous checkpoint ended
 // less than 5 s ago, or less than ten times its duration ago. Once the journal has stayed below
-// half of the target for at least 25 s, the next checkpoint shrinks it to 4 MiB. Close shrinks it
+// half of the target for at least 30 s, the next checkpoint shrinks it to 4 MiB. Close shrinks it
 // to 1 MiB.
 #pragma once
 

@@ -1,6 +1,9 @@
 // Implements one EventStore::Append. It checks the command ID and the conditions against a view,
 // without a lock. The write then succeeds only if no record that could change the outcome has been
 // appended since that view. Otherwise both steps are repeated.
+//
+// The caller does the check, even in a guest. Under the partition's lock, the write consults only
+// the key table. Commands can therefore share a group commit unless they conflict.
 #pragma once
 
 #include <optional>

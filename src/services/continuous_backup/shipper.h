@@ -18,7 +18,9 @@
 //
 // If the log deletes a file before it is read, the Shipper finds a new cut, which keeps that
 // partition's segments open. It cannot omit a deleted topic, because the application may have moved
-// the topic's records to another topic after the cut.
+// the topic's records to another topic after the cut. Continuous deletions cause no endless
+// retries: a base that lacks a segment still uploads all the others, and the next base does not
+// need the files of uploaded segments.
 //
 // Each point lists the partitions' end offsets, and all parts since its base. A restarted backup
 // therefore reads only a few points, and an audit lists only the objects that one point needs.
