@@ -24,6 +24,9 @@
 //
 // Each point lists the partitions' end offsets, and all parts since its base. A restarted backup
 // therefore reads only a few points, and an audit lists only the objects that one point needs.
+//
+// The backup keeps in memory the part of the journal that follows the last checkpoint. It looks for
+// new records in every partition once per interval, even if the log is idle.
 #pragma once
 
 #include <atomic>
