@@ -58,9 +58,12 @@ Plan ReadMqtt(const std::string& url, Settings* settings) {
     named.client_id = std::move(client_id);
     return PlanOf(connector, [named] { return MqttSource(named); });
   };
-  if (!options.client_id.empty()) return plan_for(options.client_id);
   const std::string name = settings->name();
-  Plan plan = plan_for(name);
+  const std::string prefix = options.client_id.empty() ? name : options.client_id;
+  Plan plan = plan_for(prefix);
+  // With the source's own ID, a check would disconnect it and change its subscriptions.
+  plan.check = plan_for(prefix + "-check").check;
+  if (!options.client_id.empty()) return plan;
   plan.start = [plan_for, name](Log& log,
                                 bool standby) -> absl::StatusOr<std::unique_ptr<Running>> {
     EVENTLOG_ASSIGN_OR_RETURN(std::string client_id, DefaultClientId(log, name));

@@ -17,10 +17,10 @@ namespace {
 
 using Strings = std::vector<std::string>;
 
-Pipeline PlantPipeline(const test::Mosquitto& broker) {
-  return *ParsePipeline("pipeline.toml",
-                        "[plant]\nfrom = '" + broker.server() +
-                            "'\nsubscriptions = ['sensors/#']\ntopic = 'readings'\n");
+Pipeline PlantPipeline(const test::Mosquitto& broker,
+                       const std::string& settings = "subscriptions = ['sensors/#']") {
+  return *ParsePipeline("pipeline.toml", "[plant]\nfrom = '" + broker.server() +
+                                             "'\ntopic = 'readings'\n" + settings);
 }
 
 Log NewLog() {
@@ -31,8 +31,7 @@ Log NewLog() {
 
 // Runs the pipeline's only connector.
 std::unique_ptr<Running> Start(const Pipeline& pipeline, Log& log) {
-  auto started = test::Must(pipeline.connectors.at(0).start(log, /*standby=*/false));
-  return started;
+  return test::Must(pipeline.connectors.at(0).start(log, /*standby=*/false));
 }
 
 // Blocks until the log has stored the source's position, which implies that the broker has a
@@ -84,6 +83,22 @@ TEST_CASE("a pipeline's MQTT source keeps a client ID it used before, so queued 
   }
   test::Publisher(broker).Publish({"sensors/a", "1"});
   const auto running = Start(PlantPipeline(broker), log);
+  CHECK(AwaitReadings(&log, 1) == Strings{"1"});
+}
+
+TEST_CASE("a check leaves the MQTT session of the source alone", "[pipeline]") {
+  const test::Mosquitto broker;
+  const Pipeline pipeline = PlantPipeline(broker, "client_id = 'c'\nsubscriptions = ['sensors/#']");
+  Log log = NewLog();
+  auto running = Start(pipeline, log);
+  AwaitSession(log);
+  running.reset();
+  const Pipeline edited = PlantPipeline(broker, "client_id = 'c'\nsubscriptions = ['other/#']");
+  test::Must(edited.connectors.at(0).check());
+  test::Publisher publisher(broker);
+  publisher.Publish({"other/a", "not subscribed"});
+  publisher.Publish({"sensors/a", "1"});
+  running = Start(pipeline, log);
   CHECK(AwaitReadings(&log, 1) == Strings{"1"});
 }
 
