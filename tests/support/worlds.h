@@ -59,10 +59,7 @@ class Place {
   std::unique_ptr<TempDir> temp_dir_;
 };
 
-inline Log OpenLog(LogOptions options) {
-  auto log = Must(Log::Open(std::move(options)));
-  return log;
-}
+inline Log OpenLog(LogOptions options) { return Must(Log::Open(std::move(options))); }
 
 // Turns a backup into a log in place, as docs/reference/restores.md describes.
 inline void TurnIntoLog(const std::string& backup, FileSystem* files = FileSystem::Posix()) {

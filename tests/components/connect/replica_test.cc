@@ -13,15 +13,13 @@ namespace {
 using State = ConnectorDescription::State;
 
 Connector StartSink(Replica* replica, Target* target) {
-  auto sink = Must(Connector::Start(replica->log(), std::make_unique<TargetTask>(target),
-                                    {.name = "sink", .topics = {"numbers"}}));
-  return sink;
+  return Must(Connector::Start(replica->log(), std::make_unique<TargetTask>(target),
+                               {.name = "sink", .topics = {"numbers"}}));
 }
 
 Connector StartSource(Replica* replica, Origin* origin) {
-  auto source = Must(
+  return Must(
       Connector::Start(replica->log(), std::make_unique<OriginTask>(origin), {.name = "source"}));
-  return source;
 }
 
 TEST_CASE("the connectors of a follower resume the work after it is promoted") {

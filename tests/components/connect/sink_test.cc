@@ -28,8 +28,7 @@ struct World {
   Connector Start(ConnectorOptions options = {}) {
     if (options.name.empty()) options.name = "sink";
     if (options.topics.empty()) options.topics = {"orders"};
-    auto connector = Must(Connector::Start(log, std::make_unique<TargetTask>(&target), options));
-    return connector;
+    return Must(Connector::Start(log, std::make_unique<TargetTask>(&target), options));
   }
   // Returns the error that blocks the connector.
   std::string BlockingError(Connector* connector) const {

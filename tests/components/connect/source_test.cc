@@ -17,8 +17,7 @@ using Catch::Contains;
 struct World {
   Connector Start(ConnectorOptions options = {}) {
     if (options.name.empty()) options.name = "source";
-    auto connector = Must(Connector::Start(log, std::make_unique<OriginTask>(&origin), options));
-    return connector;
+    return Must(Connector::Start(log, std::make_unique<OriginTask>(&origin), options));
   }
 
   ManualClock clock;

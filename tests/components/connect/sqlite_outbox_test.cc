@@ -67,10 +67,7 @@ class Host {
 };
 
 struct World {
-  SqliteOutbox Open() {
-    auto outbox = Must(SqliteOutbox::Open(log, {.database = path}));
-    return outbox;
-  }
+  SqliteOutbox Open() { return Must(SqliteOutbox::Open(log, {.database = path})); }
 
   TempDir directory;
   std::string path = directory / "app.db";

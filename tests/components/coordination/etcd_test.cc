@@ -18,8 +18,7 @@ namespace eventlog::test {
 namespace {
 
 std::unique_ptr<Coordinator> Etcd(std::vector<std::string> urls) {
-  auto etcd = Must(NewEtcdCoordinator({.endpoints = std::move(urls), .key = "k"}));
-  return etcd;
+  return Must(NewEtcdCoordinator({.endpoints = std::move(urls), .key = "k"}));
 }
 
 bool Says(const absl::Status& status, const std::string& words) {

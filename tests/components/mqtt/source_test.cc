@@ -31,10 +31,8 @@ MqttSourceOptions Options(const Mosquitto& broker) {
 }
 
 Connector Start(Log& log, MqttSourceOptions options) {
-  auto started =
-      Must(Connector::Start(log, MqttSource(std::move(options)),
-                            {.name = "sensors", .retry_backoff = absl::Milliseconds(50)}));
-  return started;
+  return Must(Connector::Start(log, MqttSource(std::move(options)),
+                               {.name = "sensors", .retry_backoff = absl::Milliseconds(50)}));
 }
 
 void CatchUp(Connector& connector) {

@@ -14,9 +14,8 @@ namespace eventlog::test {
 
 inline Connector StartSource(Log& log, MysqlSourceOptions options,
                              const std::string& name = "shop") {
-  auto connector = Must(Connector::Start(log, MysqlSource(std::move(options)),
-                                         {.name = name, .retry_backoff = absl::Milliseconds(10)}));
-  return connector;
+  return Must(Connector::Start(log, MysqlSource(std::move(options)),
+                               {.name = name, .retry_backoff = absl::Milliseconds(10)}));
 }
 
 inline void CatchUp(Connector& connector) {

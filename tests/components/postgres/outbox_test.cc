@@ -16,9 +16,8 @@ namespace eventlog::test {
 namespace {
 
 Connector Relay(Log& log, const std::string& connection, const std::string& name = "shop") {
-  auto started = Must(Connector::Start(log, PostgresOutbox({.connection = connection}),
-                                       {.name = name, .retry_backoff = absl::Milliseconds(50)}));
-  return started;
+  return Must(Connector::Start(log, PostgresOutbox({.connection = connection}),
+                               {.name = name, .retry_backoff = absl::Milliseconds(50)}));
 }
 
 Log NewLog() {

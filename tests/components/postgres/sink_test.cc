@@ -25,13 +25,12 @@ constexpr char kStatement[] = R"(
 Connector Store(Log& log, const PostgresServer& server, const std::string& statement = kStatement,
                 const std::string& dead_letter_topic = "",
                 absl::Duration retry_backoff = absl::Milliseconds(50)) {
-  auto started = Must(Connector::Start(
+  return Must(Connector::Start(
       log, PostgresSink({.connection = server.connection(), .name = "t", .statement = statement}),
       {.name = "table",
        .topics = {"readings"},
        .dead_letter_topic = dead_letter_topic,
        .retry_backoff = retry_backoff}));
-  return started;
 }
 
 struct Readings {

@@ -16,8 +16,7 @@ namespace {
 template <typename Task>
 Connector Start(Log& log, std::unique_ptr<Task> task, ConnectorOptions options) {
   options.retry_backoff = absl::Milliseconds(50);
-  auto started = Must(Connector::Start(log, std::move(task), options));
-  return started;
+  return Must(Connector::Start(log, std::move(task), options));
 }
 
 Connector Store(Log& log, const PostgresServer& server, const std::string& statement) {

@@ -16,12 +16,10 @@ namespace {
 
 struct Shop {
   Replica Open(const std::string& name) {
-    auto replica = Must(Replica::Open({.memory = true, .clock = &clock}, network.Node(name)));
-    return replica;
+    return Must(Replica::Open({.memory = true, .clock = &clock}, network.Node(name)));
   }
   static Topic Orders(Replica& replica) {
-    auto orders = Must(replica.log().OpenTopic("orders", {.durability = Durability::kReplicated}));
-    return orders;
+    return Must(replica.log().OpenTopic("orders", {.durability = Durability::kReplicated}));
   }
 
   ManualClock clock;

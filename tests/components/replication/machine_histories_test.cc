@@ -10,9 +10,8 @@ namespace eventlog::test {
 namespace {
 
 Topic Orders(Machine& machine, int partitions = 1) {
-  auto orders = Must(machine.replica->log().OpenTopic(
+  return Must(machine.replica->log().OpenTopic(
       "orders", {.partitions = partitions, .durability = Durability::kReplicated}));
-  return orders;
 }
 
 // Returns the watermarks of partition 0, or -1 values if the machine does not have the topic yet.

@@ -31,8 +31,7 @@ struct Machines {
     return Replica::Open(LogOn(disk), options);
   }
   Replica Open(FileSystem* disk, const std::string& name, const std::string& leader = "") {
-    auto replica = Must(TryOpen(disk, name, leader));
-    return replica;
+    return Must(TryOpen(disk, name, leader));
   }
   // Advances the clock and runs the tasks of all replicas.
   void Run(Replica& any, absl::Duration time) {

@@ -16,8 +16,7 @@ namespace eventlog::test {
 
 inline TopologyTestDriver StartDriver(const StreamsBuilder& program,
                                       const StreamsOptions& options = {.application_id = "test"}) {
-  auto driver = Must(TopologyTestDriver::Start(program, options));
-  return driver;
+  return Must(TopologyTestDriver::Start(program, options));
 }
 
 inline void Pipe(TopologyTestDriver* driver, std::string_view topic, const std::string& key,

@@ -52,9 +52,7 @@ struct CompactedLog {
   }
   const std::shared_ptr<Partition>& partition() { return HandleAccess::State(topic)->partition(0); }
   CompactionReport Compact() {
-    const auto report =
-        test::Must(HandleAccess::State(topic)->engine()->compactor()->Compact(partition()));
-    return report;
+    return test::Must(HandleAccess::State(topic)->engine()->compactor()->Compact(partition()));
   }
   // Appends a padded record, so that a segment holds about sixteen.
   void Append(const std::string& key, const std::string& value) {

@@ -34,10 +34,7 @@ struct Disk {
                       .file_system = &files,
                       .tuning = tuning});
   }
-  Log Open(RecoveryMode mode = RecoveryMode::kRefuse) {
-    auto log = test::Must(TryOpen(mode));
-    return log;
-  }
+  Log Open(RecoveryMode mode = RecoveryMode::kRefuse) { return test::Must(TryOpen(mode)); }
   void Checkpoint(Log* log) {
     clock.Advance(absl::Minutes(1));
     REQUIRE(log->RunMaintenance().ok());

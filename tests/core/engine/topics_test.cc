@@ -23,9 +23,8 @@ namespace eventlog::internal {
 namespace {
 
 Log OpenLog(FileSystem* files) {
-  auto log =
-      test::Must(Log::Open({.directory = "log", .background_thread = false, .file_system = files}));
-  return log;
+  return test::Must(
+      Log::Open({.directory = "log", .background_thread = false, .file_system = files}));
 }
 
 TEST_CASE("a topic is durable when CreateTopic returns", "[engine]") {

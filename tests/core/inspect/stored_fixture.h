@@ -40,8 +40,7 @@ class StoredFixture {
   inspect::StoredPartition Open() const {
     const auto stored = Must(inspect::StoredLog::Read(FileSystem::Posix(), path_));
     const auto topic = Must(stored.FindTopic("t"));
-    auto partition = Must(stored.OpenPartition(*topic, 0));
-    return partition;
+    return Must(stored.OpenPartition(*topic, 0));
   }
 
  private:

@@ -21,10 +21,7 @@ namespace {
 
 using test::FirstSegment;
 
-VerifyReport Verified(const std::string& log) {
-  auto report = test::Must(Verify(log));
-  return report;
-}
+VerifyReport Verified(const std::string& log) { return test::Must(Verify(log)); }
 
 // Creates a closed log whose only partition has `sessions` batches of `count` records each.
 std::string MakeLog(const test::TempDir& directory, int sessions, int count = 3) {

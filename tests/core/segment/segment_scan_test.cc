@@ -17,9 +17,8 @@ using internal::StoredBatch;
 constexpr int32_t kMaxEpoch = 5;
 
 ScanResult Scan(SegmentFixture* fixture, bool allow_gaps = false) {
-  const auto result = Must(ScanSegment(fixture->OpenFile().get(), "the/file", fixture->seed,
-                                       kSegmentHeaderBytes, 0, kMaxEpoch, allow_gaps));
-  return result;
+  return Must(ScanSegment(fixture->OpenFile().get(), "the/file", fixture->seed, kSegmentHeaderBytes,
+                          0, kMaxEpoch, allow_gaps));
 }
 
 SealedBatch OfEpoch(int64_t base_offset, int32_t leader_epoch) {

@@ -16,9 +16,7 @@ namespace eventlog::test {
 namespace {
 
 Consumer Join(Log* log, const std::string& group = "g") {
-  auto consumer =
-      Must(log->NewConsumer({.group = group, .topics = {"t"}, .assignor = Assignor::kUniform}));
-  return consumer;
+  return Must(log->NewConsumer({.group = group, .topics = {"t"}, .assignor = Assignor::kUniform}));
 }
 
 Topic MakeTopic(Log* log, int32_t partitions, int records) {

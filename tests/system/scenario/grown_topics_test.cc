@@ -55,10 +55,7 @@ struct GrowingLog {
     const auto appended = Must(topic.Append(record));
     return appended.offset;
   }
-  Record Latest(const std::string& key) const {
-    const auto latest = Must(topic.Latest(key));
-    return latest;
-  }
+  Record Latest(const std::string& key) const { return Must(topic.Latest(key)); }
   Values History(const std::string& key, int64_t from = 0) const {
     ConsumerRecords records;
     const absl::Status read = topic.History(key, from, &records);

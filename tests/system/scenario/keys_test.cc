@@ -17,14 +17,10 @@ namespace {
 using Values = std::vector<std::string>;
 
 Topic OpenIndexed(Log* log, int32_t partitions = 1) {
-  auto topic = Must(log->OpenTopic("t", {.partitions = partitions, .key_index = true}));
-  return topic;
+  return Must(log->OpenTopic("t", {.partitions = partitions, .key_index = true}));
 }
 
-Record Latest(const Topic& topic, const std::string& key) {
-  auto latest = Must(topic.Latest(key));
-  return latest;
-}
+Record Latest(const Topic& topic, const std::string& key) { return Must(topic.Latest(key)); }
 
 Values History(const Topic& topic, const std::string& key, int64_t from = 0) {
   ConsumerRecords records;

@@ -20,8 +20,7 @@ namespace {
 ShareConsumer OpenQueue(Log* log, ShareConsumerOptions options = {}) {
   if (options.group.empty()) options.group = "workers";
   if (options.topics.empty()) options.topics = {"jobs"};
-  auto consumer = Must(log->NewShareConsumer(std::move(options)));
-  return consumer;
+  return Must(log->NewShareConsumer(std::move(options)));
 }
 
 Topic MakeJobs(Log* log, int count, const TopicOptions& options = {}) {

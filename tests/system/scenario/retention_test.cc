@@ -59,10 +59,7 @@ class RetentionLog {
     INFO(maintained);
     REQUIRE(maintained.ok());
   }
-  Watermarks Marks() {
-    const auto marks = Must(topic.GetWatermarks(0));
-    return marks;
-  }
+  Watermarks Marks() { return Must(topic.GetWatermarks(0)); }
   int64_t start() { return Marks().log_start_offset; }
   int64_t end() { return Marks().high_watermark; }
   int64_t bytes() { return log.DescribeTopic("t")->partitions[0].bytes; }
