@@ -10,7 +10,6 @@ target_sources(eventlog PRIVATE
   replicas/replica_applier.cc replicas/replica_copier.cc replicas/replicator.cc
   send/guest_sends.cc send/send_queue.cc send/sender.cc
   storage/hand_over.cc
-  tailing/log_tailer.cc tailing/partition_tailer.cc
   topics/open_topics.cc topics/topic_state.cc)
 target_sources(eventlog_cold PRIVATE
   engine.cc engine_shared.cc log_options.cc
@@ -25,4 +24,5 @@ target_sources(eventlog_cold PRIVATE
   topics/checkpointed_topic.cc topics/topic_manager.cc
   transactions/transaction_expiry.cc transactions/transaction_log.cc
   transactions/transactional_id.cc)
-eventlog_optional_sources(offsets/runner_health.cc)
+eventlog_optional_sources(offsets/runner_health.cc tailing/log_tailer.cc
+  tailing/partition_tailer.cc)
