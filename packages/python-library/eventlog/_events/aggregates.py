@@ -18,22 +18,26 @@ from eventlog._events.event import (
     CommandResult,
     Commit,
     NewEvent,
+    Payload,
     Recorded,
     decode,
-    decode_new,
     encode,
     is_declared,
     is_event,
     to_metadata,
+    to_payload,
 )
 from eventlog._events.state_copy import StateImage
+from eventlog._events.state_source import StateSource
 from eventlog._events.store_state import Restart, StoreState, check_is_plain
 from eventlog._serialization import json_codec
 from eventlog._serialization.comparison import state_difference
 
 _Ts = TypeVarTuple("_Ts")
 
-_MOST_REAPPLIED_EVENTS = 16  # at each load of a handler that alternates between loads and appends
+# A new image of a state costs two to three copies. Until these limits, each copy applies the later events instead.
+_MOST_REAPPLIED_EVENTS = 8
+_IMAGE_BYTES_PER_EVENT = 500  # plus its data: a small state is written faster than an event is decoded
 
 
 class Definition(NamedTuple):
@@ -54,15 +58,15 @@ class Definition(NamedTuple):
             )
         return result
 
-    def apply_new(self, state: Any, events: Iterable[NewEvent]) -> Any:
-        for new in events:
-            if not self.skip_unknown_types or is_declared(new[1]):
-                state = self.apply(state, decode_new(new))
-        return state
+    def to_payloads(self, events: Iterable[NewEvent]) -> tuple[Payload, ...]:
+        return tuple(to_payload(new) for new in events if not self.skip_unknown_types or is_declared(new[1]))
 
 
 class _Folder:
-    """A state, and the methods through which the library updates it."""
+    """A state, and the methods through which the library updates it. Only stored events are applied to it."""
+
+    _source: StateSource | None
+    _recent: tuple[Payload, ...]  # the events since the source's image
 
     def __init__(self, definition: Definition, stream: str) -> None:
         self._definition = definition
@@ -72,12 +76,15 @@ class _Folder:
 
     def reset(self) -> None:
         self.state = self._definition.initial()
+        self._drop_source()
 
     def apply(self, page: list[_core.StoredEvent]) -> None:
         apply, skips = self._definition.apply, self._definition.skip_unknown_types
         for stored in page:
             if not skips or is_declared(stored.type):
                 self.state = apply(self.state, decode(stored))
+                if self._source is not None:
+                    self._add_recent((stored.type, stored.schema_version, stored.data))
 
     def save(self) -> str | None:
         try:
@@ -95,7 +102,27 @@ class _Folder:
             self.state = json_codec.decoder(self._definition.state_type)(data)
         except Exception:  # the stream is replayed instead
             return False
+        self._drop_source()
         return True
+
+    def source(self) -> tuple[StateSource, tuple[Payload, ...]]:
+        """Returns a source, and the events with which it yields copies of the state. Raises as `StateImage` does."""
+        if self._source is not None:
+            return self._source, self._recent
+        image = StateImage(self.state)
+        source = StateSource(image.copy, self._definition.apply)
+        if image.faithful_bytes > _IMAGE_BYTES_PER_EVENT:
+            self._source, self._budget_bytes = source, image.faithful_bytes
+        return source, ()
+
+    def _add_recent(self, event: Payload) -> None:
+        self._recent += (event,)
+        self._budget_bytes -= _IMAGE_BYTES_PER_EVENT + len(event[2])
+        if self._budget_bytes < 0 or len(self._recent) > _MOST_REAPPLIED_EVENTS:
+            self._drop_source()
+
+    def _drop_source(self) -> None:
+        self._source, self._recent = None, ()
 
 
 class _Cache:
@@ -122,31 +149,39 @@ class _Cache:
 
 
 class Loaded:
-    """An aggregate as one attempt of a command has read it."""
+    """An aggregate as one attempt of a command has read it. The `events` of a call begin with those of the last."""
 
-    def __init__(self, definition: Definition, version: int, copy_state: Callable[[], Any]) -> None:
+    def __init__(self, definition: Definition, version: int, source: StateSource, recent: tuple[Payload, ...]) -> None:
         self._definition = definition
-        self._copy_state = copy_state
-        self._applied = 0  # how many of the attempt's events those copies include
+        self._source = source
+        self._recent = recent
+        self._applied = 0  # how many of the attempt's events the source includes
         self.version = version
 
     def state_after(self, events: Sequence[NewEvent] = ()) -> Any:
-        """Returns a new object each time, so neither the caller nor a failure can change the cached state.
-
-        `events` begins with those of the previous call.
-        """
-        state = self._definition.apply_new(self._copy_state(), events[self._applied :])
-        if len(events) - self._applied > _MOST_REAPPLIED_EVENTS:
+        """Returns a new object each time, so neither the caller nor a failure can change the cached state."""
+        state = self._source.take(self._payloads(events))
+        if len(events) - self._applied > 2 * _MOST_REAPPLIED_EVENTS:  # the handler alternates loads and appends
             with suppress(TypeError, RecursionError):
-                self._copy_state, self._applied = StateImage(state).copy, len(events)
+                self._source = StateSource(StateImage(state).copy, self._definition.apply)
+                self._recent, self._applied = (), len(events)
         return state
+
+    def check(self, events: Sequence[NewEvent]) -> Callable[[], Any]:
+        """Raises if the events cannot be applied. Returns a function that returns the state after them."""
+        self._source.check(payloads := self._payloads(events))
+        return partial(self._source.take, payloads)
+
+    def _payloads(self, events: Sequence[NewEvent]) -> tuple[Payload, ...]:
+        return self._recent + self._definition.to_payloads(events[self._applied :])
 
 
 class Aggregates[S]:
     """The aggregates of one category, from `EventStore.aggregates`. An `id` is a str, an int or a UUID.
 
-    Reuse this object: it caches recent states, and returns deep copies. If JSON cannot restore a state exactly, its
-    snapshot is not saved and a warning is logged. To append without loading and checking the state, call
+    Reuse this object: it caches recent states, and returns deep copies. An event may be applied to several copies, so
+    `evolve` or `apply` must be deterministic. If JSON cannot restore a state exactly, its snapshot is not saved and a
+    warning is logged. To append without loading and checking the state, call
     `store.append(event, stream=accounts.stream(id), tags=["category:account"])`. The function of a command is never
     `async def`.
     """
@@ -244,7 +279,7 @@ class Aggregates[S]:
     ) -> CommandResult[S]:
         if expected is not None:
             check_number(expected, "expected_version", -1)
-        states: list[S] = []
+        results: list[Callable[[], S]] = []
 
         def handle(command: _core.Command) -> None:
             command.set_target(stream)
@@ -252,13 +287,13 @@ class Aggregates[S]:
             if expected not in (None, loaded.version):
                 raise Conflict(f"{stream} has version {loaded.version}, not {expected}", "CONFLICT", loaded.version)
             events = new_events(loaded)
-            states[:] = [loaded.state_after(events)]
+            results[:] = [loaded.check(events)]
             command.add(events, [], [])
 
         commit = self._store.execute(command_id, handle)
         if commit.is_duplicate:
             return CommandResult(commit, partial(self._load_past, stream, commit.position))
-        return CommandResult(commit, states.pop)
+        return CommandResult(commit, results.pop())
 
     def _encode(self, id: object, events: Iterable[object], metadata: dict[str, str]) -> list[NewEvent]:
         return encode(events, self.stream(id), [f"category:{self._category}"], None, metadata)
@@ -267,14 +302,17 @@ class Aggregates[S]:
         cache, definition = self._caches.get(), self._definition
         folder = self._fold(command, stream, cache.take(stream))
         if (version := folder.mark.version) < 0:
-            return Loaded(definition, version, definition.initial)
+            return Loaded(definition, version, StateSource(definition.initial, definition.apply), ())
         try:
-            image = StateImage(folder.state)
-        except (TypeError, RecursionError):  # each further copy is a replay
+            source, recent = folder.source()
+        except TypeError, RecursionError:  # each further copy is a replay
             unused = [folder.state]
-            return Loaded(definition, version, lambda: unused.pop() if unused else self._fold(command, stream).state)
+            source = StateSource(
+                lambda: unused.pop() if unused else self._fold(command, stream).state, definition.apply
+            )
+            return Loaded(definition, version, source, ())
         cache.put(stream, folder)
-        return Loaded(definition, version, image.copy)
+        return Loaded(definition, version, source, recent)
 
     def _fold(self, command: _core.Command, stream: str, cached: _Folder | None = None) -> _Folder:
         definition = self._definition

@@ -27,6 +27,7 @@ ANY_STREAM: str = _AnyStream()
 
 type Upcaster = Callable[[dict[str, Any]], dict[str, Any]]
 type NewEvent = tuple[str, str, str | bytes, Sequence[str], int, int, dict[str, str], Sequence[str]]
+type Payload = tuple[str, int, bytes]  # all that decoding depends on: the type, its version and the data
 type Query = list[tuple[str | None, Sequence[str], Sequence[str]]]
 
 
@@ -283,19 +284,24 @@ def decode(stored: _core.StoredEvent) -> Any:
         raise ValueError(f"cannot decode the event at {where}: {error}") from error
 
 
-def decode_new(new: NewEvent) -> Any:
-    """Returns the event as a later load will see it."""
+def to_payload(new: NewEvent) -> Payload:
+    data = new[2]
+    return new[1], new[5], data.encode(errors="surrogatepass") if isinstance(data, str) else bytes(memoryview(data))
+
+
+def decode_payload(payload: Payload) -> Any:
+    """Returns a new event as a later load will see it."""
     try:
-        return _decode(new[1], new[5], new[2] if isinstance(new[2], str) else bytes(new[2]))
+        return _decode(*payload)
     except Exception as error:
-        raise ValueError(f"the {new[1]} was not stored, because its aggregate cannot read it: {error}") from error
+        raise ValueError(f"the {payload[0]} was not stored, because its aggregate cannot read it: {error}") from error
 
 
 def to_erasure(names: tuple[str, str]) -> Erasure:
     return Erasure(names[0] or None, names[1] or None)
 
 
-def _decode(type_name: str, version: int, data: bytes | str) -> Any:
+def _decode(type_name: str, version: int, data: bytes) -> Any:
     if (schema := _by_name.get(type_name)) is None:
         raise LookupError("no class is declared with @eventlog.event under this name; import its module")
     if version == schema.version:

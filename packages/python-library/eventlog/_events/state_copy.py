@@ -9,6 +9,8 @@ from types import FunctionType
 from typing import Any
 
 _IMMUTABLE = frozenset({int, float, bool, str, bytes, type(None)})
+_PICKLE_HOOKS = ("__reduce_ex__", "__reduce__", "__getstate__", "__setstate__", "__getnewargs_ex__", "__getnewargs__")
+_FAITHFUL_PACKAGES = sys.stdlib_module_names | {"attr", "msgspec", "pydantic"}  # their hooks restore every member
 
 
 class StateImage:
@@ -17,20 +19,30 @@ class StateImage:
     Raises `TypeError` or `RecursionError` if the state cannot be copied.
     """
 
-    __slots__ = ("_bytes", "_shared", "_state")
+    __slots__ = ("_bytes", "_shared", "_state", "faithful_bytes")
+
+    faithful_bytes: int
+    """The image's size, or 0 if a copy may evolve differently from the state, because the application defines how a
+    member is copied, or a member is a closure or a sentinel."""
 
     def __init__(self, state: object) -> None:
         self._bytes: bytes | None = None
+        self.faithful_bytes = 0
         if type(state) in _IMMUTABLE:
             self._state = state
             return
         writer = _Writer(buffer := BytesIO(), HIGHEST_PROTOCOL)
         self._shared = writer.shared = []
+        writer.kinds = set()
         try:
             writer.dump(state)
             self._bytes = buffer.getvalue()
         except Exception:
             self._state = deepcopy(state)
+            return
+        has_closure = any(isinstance(each, FunctionType) and each.__closure__ for each in self._shared)
+        if not has_closure and all(map(_is_faithful, writer.kinds)):
+            self.faithful_bytes = len(self._bytes)
 
     def copy(self) -> Any:
         if self._bytes is None:
@@ -44,15 +56,19 @@ class _Writer(Pickler):
     """Refers to classes and functions by their index in `shared`, because they may have no importable name."""
 
     shared: list[object]
+    kinds: set[type]  # of the instances so far
 
     def reducer_override(self, value: Any) -> Any:
+        if (kind := type(value)) in self.kinds:
+            return NotImplemented
         if isinstance(value, type | FunctionType):
             if value is _Shared:
                 return NotImplemented
             self.shared.append(value)
             return _Shared, (len(self.shared) - 1,)
-        if _copies_itself(type(value)):  # type: ignore[arg-type]
+        if _copies_itself(kind):  # type: ignore[arg-type]
             raise PicklingError
+        self.kinds.add(kind)
         return NotImplemented
 
 
@@ -73,3 +89,10 @@ def _copies_itself(kind: type) -> bool:
     owner = next((each for each in kind.__mro__ if "__deepcopy__" in vars(each)), object)
     package = owner.__module__.partition(".")[0]
     return package != "pydantic" and package not in sys.stdlib_module_names
+
+
+@lru_cache(1000)
+def _is_faithful(kind: type) -> bool:
+    """Whether pickling is known to preserve its instances. A bare `object` has only its identity, which is lost."""
+    modules = (getattr(getattr(kind, hook, None), "__module__", None) or "builtins" for hook in _PICKLE_HOOKS)
+    return kind is not object and all(module.partition(".")[0] in _FAITHFUL_PACKAGES for module in modules)

@@ -116,7 +116,7 @@ class Transaction:
             raise TypeError("the events that a handler returns are not stored: call tx.append")
         for (_, stream), loaded in self._loaded.items():
             if stream in self._events:
-                loaded.state_after(self._events[stream])
+                loaded.check(self._events[stream])
         if self._write is not None:
             self._native.add([], *take_contents(self._write))
         return result
