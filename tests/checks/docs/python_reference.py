@@ -36,6 +36,9 @@ def scope_of(body: list[ast.stmt], name: str) -> list[ast.stmt]:
             case ast.ImportFrom(module=str(module), names=aliases) if module.startswith("eventlog"):
                 if name in (alias.name for alias in aliases):
                     return scope_of(parse(module).body, name)
+            case ast.If(test=ast.Name("TYPE_CHECKING"), body=imports):
+                if (scope := scope_of(imports, name)) is not imports:
+                    return scope
     return body
 
 
@@ -72,6 +75,7 @@ def signature(node: ast.stmt) -> str:
             keyword = "async def" if isinstance(node, ast.AsyncFunctionDef) else "def"
             parameters = re.sub(r"^(self|cls)\b(, /)?(, )?", "", ast.unparse(node.args))
             text = f"{keyword} {node.name}({parameters}) -> {ast.unparse(returns)}"
+            text = re.sub(r"\beventlog\.(?=[A-Z])", "", text)  # a class that is imported on first use
         case _:
             text = ast.unparse(node)
     text = textwrap.fill(text, 110, subsequent_indent="    ", break_long_words=False, break_on_hyphens=False)

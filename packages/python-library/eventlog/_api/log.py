@@ -1,4 +1,8 @@
-"""Opens logs, and their topics, consumers and queues."""
+"""Opens logs, and their topics, consumers and queues.
+
+Features other than topics are imported on first use. Annotations name their classes through the package, which imports
+them if `inspect.signature` evaluates the annotation.
+"""
 
 import math
 import os
@@ -10,8 +14,8 @@ from os import PathLike
 from types import TracebackType
 from typing import Any, Literal, Self
 
+import eventlog
 from eventlog import _core
-from eventlog._api.queue import Queue, state_of, timeout_of
 from eventlog._base.arguments import (
     Durability,
     Place,
@@ -24,33 +28,21 @@ from eventlog._base.arguments import (
     to_topic_options,
 )
 from eventlog._base.errors import Error
-from eventlog._base.event_loop import shared_loop
+from eventlog._base.imports import import_lock
+from eventlog._base.public import public
 from eventlog._base.time import Duration, to_backoff, to_millis, to_seconds, to_timeout
-from eventlog._connect.health import Health, read_health
-from eventlog._connect.inbox import Inbox
-from eventlog._connect.inbox_sink import Settings
-from eventlog._connect.outbox import Outbox
 from eventlog._core import Record
-from eventlog._database.opening import Database, open_database
-from eventlog._events.store import EventStore
-from eventlog._events.store_state import StoreState
-from eventlog._jobs.outcomes import Outcomes
-from eventlog._jobs.queue_state import QueueState
-from eventlog._jobs.registry import Registry
-from eventlog._jobs.write import Write
 from eventlog._topics.consumer import Consumer
 from eventlog._topics.log_state import LogState
-from eventlog._topics.retention import keep_jobs, open_own_topic
 from eventlog._topics.session import Session, Sessions
 from eventlog._topics.topic import Topic, alter_topic, open_topic
-from eventlog._worker.attempt import ChildHook, Handling, Hook
-from eventlog._worker.run import Capacity, Run
 
 _MAX_TRIES = 1_000_000
 
 open_replacements: list[Callable[[str], Log]] = []  # see eventlog.testing
 
 
+@public
 class Log:
     """An open log, returned by `open` or `memory`.
 
@@ -174,7 +166,7 @@ class Log:
         timeout: Duration | None = None,
         keep: Duration | None = None,
         unknown_task_timeout: Duration | None = None,
-    ) -> Queue:
+    ) -> eventlog.Queue:
         """Opens a job queue, creating its topic if necessary. `group` defaults to the topic's name plus ".workers".
 
         A failed job is retried after `backoff`, which doubles with each failure, up to an hour. After `tries` attempts
@@ -185,6 +177,12 @@ class Log:
         unknown_task_timeout: a job becomes a dead letter once workers have lacked its task for this long. The last
         value that this process has passed applies, or else eight hours.
         """
+        with import_lock():
+            from eventlog._jobs.outcomes import Outcomes
+            from eventlog._jobs.queue_state import QueueState
+            from eventlog._jobs.registry import Registry
+            from eventlog._topics.retention import keep_jobs, open_own_topic
+
         check_name(topic, "topic")
         group = f"{topic}.workers" if group is None else check_name(group, "group")
         if tries is not None:
@@ -208,17 +206,17 @@ class Log:
         registry.tries, registry.backoff = tries or registry.tries, pause or registry.backoff
         if unknown_seconds is not None:
             registry.unknown_task_timeout = unknown_seconds
-        return Queue(QueueState(jobs, group, registry, tries, pause), idle_timeout)
+        return eventlog.Queue(QueueState(jobs, group, registry, tries, pause), idle_timeout)
 
     def run(
         self,
-        *queues: Queue,
+        *queues: eventlog.Queue,
         threads: int = 1,
         processes: int | None = None,
         concurrency: int | None = None,
         max_jobs: int | None = None,
-        around: Hook | None = None,
-        around_child: ChildHook | None = None,
+        around: eventlog.Hook | None = None,
+        around_child: eventlog.ChildHook | None = None,
     ) -> None:
         """Runs the tasks of the queues until Ctrl-C or SIGTERM, or until all queues are closed or have timed out.
 
@@ -242,8 +240,14 @@ class Log:
         `KeyboardInterrupt`. A second signal logs the jobs that are still running, and raises `KeyboardInterrupt` or
         `SystemExit`.
         """
+        with import_lock():
+            from eventlog._api.queue import states_of, timeout_of
+            from eventlog._base.event_loop import shared_loop
+            from eventlog._worker.attempt import Handling
+            from eventlog._worker.run import Capacity, Run
+
         capacity = Capacity(threads, processes, concurrency, max_jobs)
-        states = self._states_of(queues)
+        states = states_of(queues, self._state)
         Run(
             states,
             Handling(None, around, shared_loop, around_child=around_child),
@@ -252,7 +256,11 @@ class Log:
         ).run()
 
     def working(
-        self, *queues: Queue, threads: int = 1, concurrency: int | None = None, around: Hook | None = None
+        self,
+        *queues: eventlog.Queue,
+        threads: int = 1,
+        concurrency: int | None = None,
+        around: eventlog.Hook | None = None,
     ) -> AbstractAsyncContextManager[None]:
         """Runs the tasks of the queues during an `async with` block, as `run` does, but on the caller's event loop.
 
@@ -261,32 +269,44 @@ class Log:
         It enqueues scheduled tasks too. A failed worker restarts after five seconds. While all threads are busy, no new
         job starts, even for an `async def` task, so raise `threads` if you have slow tasks that are not `async`.
         """
-        from eventlog._worker.working import working
+        with import_lock():
+            from eventlog._api.queue import states_of
+            from eventlog._worker.attempt import Handling
+            from eventlog._worker.run import Capacity, Run
+            from eventlog._worker.working import working
 
-        states = self._states_of(queues)
+        states = states_of(queues, self._state)
         capacity = Capacity(threads, concurrency=concurrency, replaces_stuck_threads=True)
         return working(lambda loop: Run(states, Handling(None, around, lambda: loop), capacity, math.inf))
 
-    def write(self) -> Write:
+    def write(self) -> eventlog.Write:
         """Starts an atomic write of records and acknowledgements, which is applied at the end of the `with` block."""
         self._state.sessions.current()  # raises if the log cannot be used in this process
-        return Write(self._state)
+        return eventlog.Write(self._state)
 
     def event_store(
         self, name: str, *, retry_timeout: Duration = 30, configs: Mapping[str, str | int] | None = None
-    ) -> EventStore:
+    ) -> eventlog.EventStore:
         """Opens an event store, creating its topics `<name>` and `<name>.snapshots` if necessary.
 
         retry_timeout: how long a command is retried while it conflicts with others. configs: as for `topic`. It blocks
         while it finishes overdue erasures. If `name` is an ordinary topic, it raises `Error` ("CONFIG_MISMATCH").
         """
+        with import_lock():
+            from eventlog._events.store_state import StoreState
+
         _, pairs = to_topic_options(None, None, None, None, configs)
         seconds = to_seconds(retry_timeout, "retry_timeout")
-        return EventStore(StoreState(self._state, check_name(name, "event store"), pairs, seconds))
+        return eventlog.EventStore(StoreState(self._state, check_name(name, "event store"), pairs, seconds))
 
     def outbox(
-        self, database: Database, *, name: str | None = None, table: str = "eventlog_outbox", relay: bool = True
-    ) -> Outbox:
+        self,
+        database: eventlog.Database,
+        *,
+        name: str | None = None,
+        table: str = "eventlog_outbox",
+        relay: bool = True,
+    ) -> eventlog.Outbox:
         """Opens the transactional outbox in an SQLite or PostgreSQL database, and starts its relay on a thread.
 
         Every process of a service can call this, even while the database is down. One of them relays at a time, and
@@ -295,19 +315,23 @@ class Log:
         the group that stores the position, by default "sqlite-outbox" or "postgres-outbox". table: another name, only
         in PostgreSQL. relay: False on hosts that only append, and leave the table to the log of another host.
         """
+        with import_lock():
+            from eventlog._database.opening import open_database
+
         if relay:
             self._check_keeps_groups()
-        return Outbox(self._state, open_database(database, is_test=self._state.is_in_memory), name, table, relay)
+        driver = open_database(database, is_test=self._state.is_in_memory)
+        return eventlog.Outbox(self._state, driver, name, table, relay)
 
     def inbox(
         self,
         name: str,
         *topics: str,
-        database: Database,
+        database: eventlog.Database,
         apply: Callable[[Any, Record], object] | None = None,
         apply_page: Callable[[Any, list[Record]], object] | None = None,
         tries: int | None = None,
-    ) -> Inbox:
+    ) -> eventlog.Inbox:
         """Starts a thread that applies each record of the topics to an SQLite or PostgreSQL database exactly once.
 
         It calls `apply(transaction, record)` or `apply_page(transaction, records)`, which may be `async def`, and
@@ -317,16 +341,23 @@ class Log:
         no attempt. A failing page is split until the record is found. `database`, and several processes, are as for
         `outbox`.
         """
+        with import_lock():
+            from eventlog._connect.inbox_sink import Settings
+            from eventlog._database.opening import open_database
+
         if not callable(handler := apply or apply_page) or (apply and apply_page):
             raise TypeError("pass a function as either apply or apply_page")
         if tries is not None:
             check_number(tries, "tries", 1, _MAX_TRIES)
         self._check_keeps_groups()
         settings = Settings(name, check_topics(topics), handler, apply is None, tries)
-        return Inbox(self._state, open_database(database, is_test=self._state.is_in_memory), settings)
+        return eventlog.Inbox(self._state, open_database(database, is_test=self._state.is_in_memory), settings)
 
-    def health(self) -> dict[str, Health]:
+    def health(self) -> dict[str, eventlog.Health]:
         """Returns the state of every relay, inbox, view and connector by name, whichever process runs it."""
+        with import_lock():
+            from eventlog._connect.health import read_health
+
         return read_health(self._state)
 
     def committed(self, group: str) -> dict[tuple[str, int], int]:
@@ -352,6 +383,9 @@ class Log:
         if key not in self._state.queues or topic not in self.topics() or group in self._native.groups():
             self._native.reset(group, topic, place)
         elif to == "end":  # storing offsets would turn the queue's new group into a consumer group
+            with import_lock():
+                from eventlog._jobs.outcomes import Outcomes
+
             Outcomes(self.topic(topic), group).jobs.purge()
         elif to != "start":
             message = f"no worker of {group} has taken a job yet, so it can be reset only to 'start' or 'end'"
@@ -405,16 +439,6 @@ class Log:
             yield
         finally:
             members.clear()
-
-    def _states_of(self, queues: tuple[Queue, ...]) -> list[QueueState]:
-        if not queues:
-            raise TypeError("name at least one queue")
-        for queue in queues:
-            if not isinstance(queue, Queue):
-                raise TypeError(f"a queue must be a Queue, as log.queue(name) returns it, not {type(queue).__name__}")
-            if state_of(queue).log.identity != self._state.identity:
-                raise Error(f"queue {queue.name} belongs to another log", "WRONG_LOG")
-        return [state_of(queue) for queue in queues]
 
     def _to_read(self, topics: tuple[str, ...]) -> list[str]:
         """Creates requested dead-letter topics, which the library otherwise creates only for the first dead letter."""

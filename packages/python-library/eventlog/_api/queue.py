@@ -4,11 +4,14 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterat
 from datetime import datetime
 from typing import Any, Literal, overload
 
+import eventlog
 from eventlog import _core
 from eventlog._base.arguments import Bytes, Headers, check_choice, check_name, check_number, with_defaults
-from eventlog._base.errors import Closed
+from eventlog._base.errors import Closed, Error
 from eventlog._base.event_loop import shared_loop
+from eventlog._base.imports import import_lock
 from eventlog._base.per_process import PerProcess
+from eventlog._base.public import public
 from eventlog._base.reader import Reader
 from eventlog._base.time import Duration, to_backoff, to_delay, to_seconds, to_timeout
 from eventlog._base.waiting import in_thread, monotonic, wait, wait_async
@@ -20,12 +23,12 @@ from eventlog._jobs.same_key import PREVIOUS_HEADER, give_way
 from eventlog._jobs.schedule import parse_schedule
 from eventlog._jobs.signature import Signature
 from eventlog._jobs.task import Task, call_of
-from eventlog._worker.attempt import ChildHook, Handling, Hook
-from eventlog._worker.run import Capacity, Run
+from eventlog._topics.log_state import LogState
 
 _SCRIPTS = ("__main__", "__mp_main__")  # another process imports such a module under its real name
 
 
+@public
 class Queue(Reader):
     """A job queue, returned by `Log.queue`. Each job goes to one worker. Any number of threads may iterate over it.
 
@@ -139,13 +142,17 @@ class Queue(Reader):
         processes: int | None = None,
         concurrency: int | None = None,
         max_jobs: int | None = None,
-        around: Hook | None = None,
-        around_child: ChildHook | None = None,
+        around: eventlog.Hook | None = None,
+        around_child: eventlog.ChildHook | None = None,
     ) -> None:
         """`Log.run` for this queue. With `function`, calls it with each job instead of running tasks.
 
         If tasks were declared on this object, it runs only those, and not the tasks of other objects of the queue.
         """
+        with import_lock():
+            from eventlog._worker.attempt import Handling
+            from eventlog._worker.run import Capacity, Run
+
         if function is not None and not callable(function):
             raise TypeError(f"run takes a function, not {type(function).__name__}; for a thread count, use threads=")
         handler = None if function is None else Definition("", function, _is_async(function))
@@ -278,6 +285,17 @@ class Queue(Reader):
 
 def state_of(queue: Queue) -> QueueState:
     return queue._state  # noqa: SLF001
+
+
+def states_of(queues: tuple[Queue, ...], log: LogState) -> list[QueueState]:
+    if not queues:
+        raise TypeError("name at least one queue")
+    for queue in queues:
+        if not isinstance(queue, Queue):
+            raise TypeError(f"a queue must be a Queue, as log.queue(name) returns it, not {type(queue).__name__}")
+        if state_of(queue).log.identity != log.identity:
+            raise Error(f"queue {queue.name} belongs to another log", "WRONG_LOG")
+    return [state_of(queue) for queue in queues]
 
 
 def timeout_of(queue: Queue) -> float:

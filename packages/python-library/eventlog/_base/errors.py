@@ -4,6 +4,8 @@ import logging
 import re
 from typing import Literal, cast, get_args
 
+from eventlog._base.public import public
+
 logger = logging.getLogger("eventlog")
 
 Reason = Literal[
@@ -17,6 +19,7 @@ Reason = Literal[
 ]  # fmt: skip
 
 
+@public
 class Error(Exception):
     """A call on a log has failed.
 
@@ -33,18 +36,22 @@ class Error(Exception):
         self.offset = offset
 
 
+@public
 class Conflict(Error):
     """Another writer has changed the key or the stream: read it again and retry."""
 
 
+@public
 class Closed(Error):
     """The log, the consumer or the queue was closed. Loops end instead of raising this."""
 
 
+@public
 class Reject(Exception):
     """Raised by a worker's function: the job can never succeed."""
 
 
+@public
 class TimeLimitExceeded(BaseException):
     """Raised in a task that has reached its `time_limit`. `except Exception` does not catch it.
 
@@ -61,6 +68,7 @@ class TimeLimitExceeded(BaseException):
         super().__init__(message)
 
 
+@public
 class NoResult(Exception):
     """Raised by `JobRef.result`: the job is dead or cancelled, or its result was not stored."""
 

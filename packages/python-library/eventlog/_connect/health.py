@@ -5,11 +5,13 @@ from typing import Literal, NamedTuple, cast, get_args
 
 from eventlog import _core
 from eventlog._base.errors import Error, Reason, in_python
+from eventlog._base.public import public
 from eventlog._topics.log_state import LogState
 
 type _State = Literal["running", "retrying", "stopped", "closed", "lost"]
 
 
+@public
 class FailingRecord(NamedTuple):
     """A record that is being retried. An event has the name of its store as `topic`, and its position as `offset`."""
 
@@ -19,6 +21,7 @@ class FailingRecord(NamedTuple):
     tries: int
 
 
+@public
 class Health(NamedTuple):
     """The state of a relay, an inbox, a view or a connector, in whichever process it runs. See `Log.health`."""
 

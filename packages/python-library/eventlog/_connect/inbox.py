@@ -1,6 +1,7 @@
 """The inbox."""
 
 from eventlog import _core
+from eventlog._base.public import public
 from eventlog._base.time import Duration
 from eventlog._connect.connector import Connector
 from eventlog._connect.dead_letters import dead_letter_topic, redrive_topic
@@ -9,6 +10,7 @@ from eventlog._database.driver import Driver
 from eventlog._topics.log_state import LogState
 
 
+@public
 class Inbox(Connector):
     """Applies each record of some topics to a database exactly once, in order. Returned by `Log.inbox`.
 

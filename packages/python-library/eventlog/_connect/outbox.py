@@ -9,6 +9,7 @@ from typing import Any, NamedTuple, overload
 from eventlog import _core
 from eventlog._base.arguments import Bytes, Headers, Value
 from eventlog._base.errors import Error, logger
+from eventlog._base.public import public
 from eventlog._base.time import Duration, to_millis
 from eventlog._base.tracing import traced
 from eventlog._base.waiting import in_thread
@@ -28,6 +29,7 @@ from eventlog._topics.items import Item, with_headers
 from eventlog._topics.log_state import LogState
 
 
+@public
 class Backlog(NamedTuple):
     """The committed rows of an outbox that are not in the log yet."""
 
@@ -36,6 +38,7 @@ class Backlog(NamedTuple):
     """In seconds since the timestamp of the oldest row. 0 without rows."""
 
 
+@public
 class Outbox(Connector):
     """Stores events and jobs in the application's database transaction. Returned by `Log.outbox`.
 

@@ -12,6 +12,7 @@ from eventlog import _core
 from eventlog._base.arguments import check_name, check_number
 from eventlog._base.errors import Conflict, logger
 from eventlog._base.per_process import PerProcess
+from eventlog._base.public import public
 from eventlog._base.time import to_millis
 from eventlog._base.waiting import in_thread
 from eventlog._events.event import (
@@ -176,6 +177,7 @@ class Loaded:
         return self._recent + self._definition.to_payloads(events[self._applied :])
 
 
+@public
 class Aggregates[S]:
     """The aggregates of one category, from `EventStore.aggregates`. An `id` is a str, an int or a UUID.
 

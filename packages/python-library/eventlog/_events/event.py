@@ -9,6 +9,7 @@ from typing import Any, NamedTuple, overload
 from eventlog import _core
 from eventlog._base.arguments import check_name, check_number
 from eventlog._base.errors import Error
+from eventlog._base.public import public
 from eventlog._base.time import from_millis
 from eventlog._events.selection import Decorator, Tagged, Tags
 from eventlog._serialization import json_codec
@@ -102,6 +103,7 @@ def event(
     return declare if kind is None else declare(kind)
 
 
+@public
 class RawEvent(NamedTuple):
     """An event to append that has no class. Read it with `Recorded.raw`."""
 
@@ -111,6 +113,7 @@ class RawEvent(NamedTuple):
     schema_version: int = 1
 
 
+@public
 class Commit(NamedTuple):
     """The result of an append or a command."""
 
@@ -120,6 +123,7 @@ class Commit(NamedTuple):
     """The command ID was stored before, so nothing was appended, and `position` is the original one."""
 
 
+@public
 class CommandResult[T](Commit):
     """The `Commit` of an `execute`, with a `result` that is not part of the tuple."""
 
@@ -144,6 +148,7 @@ class CommandResult[T](Commit):
         return self._compute()
 
 
+@public
 class Erasure(NamedTuple):
     """The events of a stream or of a tag were erased. The other field is None."""
 
@@ -151,6 +156,7 @@ class Erasure(NamedTuple):
     tag: str | None
 
 
+@public
 class Filter:
     """Matches the events that have one of the types, are in the stream, and have all tags. Omitted parts match all.
 
@@ -168,6 +174,7 @@ class Filter:
 type Selector = type | str | Filter
 
 
+@public
 class Recorded[T]:
     """An event that was read."""
 

@@ -1,6 +1,7 @@
 """Keeps a view in a database up to date, on a thread."""
 
 from eventlog._base.errors import Error
+from eventlog._base.public import public
 from eventlog._base.time import Duration
 from eventlog._connect.connector import Background, check_connector_name
 from eventlog._database.driver import Driver
@@ -8,6 +9,7 @@ from eventlog._events.store_state import StoreState
 from eventlog._events.view_updater import Checks, Definition, ViewUpdater, new_coordinator
 
 
+@public
 class Projection(Background):
     """Applies each matching event to a database exactly once, in order. Returned by `EventStore.projection`.
 

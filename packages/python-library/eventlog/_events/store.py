@@ -6,6 +6,7 @@ from typing import Any, Required, TypedDict, Unpack, overload
 
 from eventlog._base.arguments import check_choice, check_name, check_number
 from eventlog._base.errors import Error
+from eventlog._base.public import public
 from eventlog._base.time import Duration, to_seconds, to_timeout
 from eventlog._base.waiting import in_thread
 from eventlog._database.driver import Driver
@@ -70,6 +71,7 @@ class _ViewOptions(TypedDict, total=False):
     version: int
 
 
+@public
 class EventStore:
     """Events in one global order, with streams and tags. Returned by `Log.event_store`.
 

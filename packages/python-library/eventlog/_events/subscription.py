@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 from eventlog import _core
 from eventlog._base.errors import Closed, Error, closed, logger
+from eventlog._base.public import public
 from eventlog._base.waiting import in_event_loop, in_thread, monotonic, wait, wait_async
 from eventlog._database.connections import borrowed_link
 from eventlog._events.checkpoints import Checkpoint, Moved
@@ -41,6 +42,7 @@ class _Wait(NamedTuple):
 type _Steps = Generator[Recorded[Any] | _Wait | Callable[[], None]]
 
 
+@public
 class Subscription[T](ClosableReader[_core.Subscription]):
     """Iterates over the stored events, and then over new ones. Returned by `EventStore.subscribe`.
 

@@ -6,6 +6,7 @@ from typing import Any, overload
 
 from eventlog import _core
 from eventlog._base.errors import Error
+from eventlog._base.public import public
 from eventlog._events.aggregates import Aggregates, Loaded, encode_for, load_in, restarting, store_of
 from eventlog._events.event import ANY_STREAM, NewEvent, Recorded, Selector, encode, is_event, to_query
 from eventlog._events.selection import A, B, C, D, E, F, G, H, Tags
@@ -14,6 +15,7 @@ from eventlog._jobs.task import Task, TrackedTask
 from eventlog._jobs.write import Write, take_contents
 
 
+@public
 class Transaction:
     """One attempt of `EventStore.execute`. Only the handler's thread may use it, and only until the handler returns.
 

@@ -6,6 +6,7 @@ from contextvars import ContextVar
 
 from eventlog import _core
 from eventlog._base.errors import Closed, Error, logger
+from eventlog._base.public import public
 from eventlog._base.time import Duration, to_seconds
 from eventlog._jobs.outcomes import ENQUEUED_HEADER, NO_RESULT, Outcomes, Result
 
@@ -59,6 +60,7 @@ class Claim:
         self._hold = None
 
 
+@public
 class Job(_core.Record):
     """A queue record that only this worker holds. If it is dropped without an acknowledgement, it is retried.
 

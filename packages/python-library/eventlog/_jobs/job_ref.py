@@ -8,6 +8,7 @@ from typing import Any, Literal, NamedTuple, cast
 
 from eventlog import _core
 from eventlog._base.errors import Error, NoResult
+from eventlog._base.public import public
 from eventlog._base.time import Duration, from_millis, to_timeout
 from eventlog._base.waiting import in_thread, monotonic
 from eventlog._core import Record
@@ -28,6 +29,7 @@ _LAST_POLL_SECONDS = 0.25
 _RELAY_SECONDS = 5.0
 
 
+@public
 class JobCounts(NamedTuple):
     """The number of unfinished jobs in each state. A job that waits for its retry is delayed."""
 
@@ -36,6 +38,7 @@ class JobCounts(NamedTuple):
     running: int
 
 
+@public
 class JobRef[R]:
     """A reference to a stored job, from `Task.options` or `Queue.job`. To pass it on, pass its `id`.
 

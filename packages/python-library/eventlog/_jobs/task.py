@@ -6,6 +6,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any, Literal, overload
 
 from eventlog._base.arguments import Bytes, check_choice
+from eventlog._base.public import public
 from eventlog._base.time import Duration, to_delay, to_due_time
 from eventlog._base.waiting import in_thread
 from eventlog._jobs.call import Call
@@ -20,6 +21,7 @@ if TYPE_CHECKING:
     from collections.abc import Coroutine
 
 
+@public
 class Task[**P, R]:
     """A function that can be called directly, or queued for a worker. Returned by `Queue.task`."""
 
@@ -132,6 +134,7 @@ class Task[**P, R]:
             raise TypeError(f"the task {self._definition.name} cannot be stored: {error}") from error.__cause__
 
 
+@public
 class TrackedTask[**P, R]:
     """A task with options, returned by `Task.options`."""
 

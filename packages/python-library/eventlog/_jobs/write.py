@@ -7,6 +7,7 @@ from typing import Any, Self
 from eventlog import _core
 from eventlog._base.arguments import Bytes, Headers, Value
 from eventlog._base.errors import Conflict, Error
+from eventlog._base.public import public
 from eventlog._base.tracing import traced
 from eventlog._base.waiting import in_thread
 from eventlog._core import Record
@@ -19,6 +20,7 @@ from eventlog._topics.log_state import LogState
 from eventlog._topics.topic import Topic, log_of, native_of
 
 
+@public
 class Write:
     """An atomic write, collected in a `with` or `async with` block. After an exception in the block nothing is written.
 

@@ -9,6 +9,7 @@ from typing import Self
 from eventlog import _core
 from eventlog._base.arguments import Place, to_place
 from eventlog._base.errors import Closed, Error, closed, logger
+from eventlog._base.public import public
 from eventlog._base.time import Duration, to_timeout
 from eventlog._base.waiting import in_event_loop, in_thread, monotonic, wait, wait_async
 from eventlog._core import Record
@@ -16,6 +17,7 @@ from eventlog._topics.closable_reader import ClosableReader
 from eventlog._topics.log_state import LogState
 
 
+@public
 class Consumer(ClosableReader[_core.Consumer]):
     """An iterator over records, for `for` or `async for`. Returned by `Log.consumer` and `Log.read`.
 

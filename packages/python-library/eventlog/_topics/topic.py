@@ -9,6 +9,7 @@ from eventlog import _core
 from eventlog._base.arguments import Bytes, Durability, Headers, Value, check_name, check_number, to_topic_options
 from eventlog._base.errors import Error
 from eventlog._base.per_process import PerProcess
+from eventlog._base.public import public
 from eventlog._base.time import Duration
 from eventlog._base.tracing import traced, tracers
 from eventlog._core import Draft, Record
@@ -22,6 +23,7 @@ NO_RECORD: Final = -3
 """As `expected_version`: the key has no record at all, not even a deletion."""
 
 
+@public
 class Topic:
     """A topic of an open log, from `Log.topic`."""
 
