@@ -7,6 +7,7 @@ from itertools import chain
 from typing import Any
 
 _MISSING = object()
+_SCALARS = frozenset({str, int, float, bool, type(None)})  # most parts of a value, so they are checked first
 
 
 def event_difference(written: object, read: object) -> str | None:
@@ -38,6 +39,8 @@ class _Comparison:
         self._mutables: set[int] = set()
 
     def difference(self, first: Any, second: Any, path: str) -> str | None:
+        if type(first) is type(second) and type(first) in _SCALARS and first == second:
+            return None
         is_same_type = (
             type(first) is type(second)
             or (self._is_state and {type(first), type(second)} == {int, float})
@@ -55,6 +58,8 @@ class _Comparison:
 
     def pairs(self, first: Any, second: Any) -> Iterable[tuple[str, object, object]] | None:
         """Returns the corresponding parts of two values, or None if they must be compared whole."""
+        if type(first) in _SCALARS:
+            return None
         if isinstance(first, list | tuple) and isinstance(second, list | tuple) and len(first) == len(second):
             return ((f"[{index}]", *pair) for index, pair in enumerate(zip(first, second, strict=True)))
         if isinstance(first, Mapping) and isinstance(second, Mapping) and first.keys() == second.keys():

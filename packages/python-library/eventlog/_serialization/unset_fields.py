@@ -1,5 +1,6 @@
 """pydantic remembers which fields of a model were set, for `model_dump(exclude_unset=True)`. Its JSON does not."""
 
+import sys
 from collections.abc import Iterator, Mapping
 from typing import Any
 
@@ -8,6 +9,8 @@ from eventlog._serialization.comparison import parts_of
 
 def find_unset(value: object) -> dict[str, list[str]]:
     """Returns the fields that were not set, by the path of their model."""
+    if "pydantic" not in sys.modules:
+        return {}
     unset = {path: type(model).model_fields.keys() - model.model_fields_set for path, model in _models(value)}
     return {path: sorted(names) for path, names in unset.items() if names}
 
