@@ -127,6 +127,22 @@ class WithSentinel(Shelf):
         super().apply(Shelved("lamp", self.first is NOTHING))
 
 
+class Phase:
+    pass
+
+
+OPEN = Phase()
+
+
+class WithConstant(Shelf):
+    def __init__(self):
+        super().__init__()
+        self.phase = OPEN
+
+    def apply(self, e):
+        super().apply(Shelved("lamp", self.phase is OPEN))
+
+
 class WithClosure(Shelf):
     def __init__(self):
         super().__init__()
@@ -154,7 +170,7 @@ class WithDeepcopy(Forgetful):
         return WithDeepcopy({item: list(counts) for item, counts in self.lines.items()})
 
 
-@pytest.mark.parametrize("kind", [WithSentinel, WithClosure, WithGetstate, WithDeepcopy])
+@pytest.mark.parametrize("kind", [WithSentinel, WithConstant, WithClosure, WithGetstate, WithDeepcopy])
 def test_a_load_is_exact_even_if_a_copy_would_evolve_differently(store: eventlog.EventStore, kind) -> None:
     shelves = store.aggregates("shelf", kind)
     for number in range(5):

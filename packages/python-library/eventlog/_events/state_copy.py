@@ -2,10 +2,11 @@
 
 import sys
 from copy import deepcopy
+from enum import Enum
 from functools import lru_cache
 from io import BytesIO
 from pickle import HIGHEST_PROTOCOL, Pickler, PicklingError, Unpickler
-from types import FunctionType
+from types import FunctionType, ModuleType
 from typing import Any
 
 _IMMUTABLE = frozenset({int, float, bool, str, bytes, type(None)})
@@ -23,7 +24,7 @@ class StateImage:
 
     faithful_bytes: int
     """The image's size, or 0 if a copy may evolve differently from the state, because the application defines how a
-    member is copied, or a member is a closure or a sentinel."""
+    member is copied, or a member is a closure or may be compared by identity."""
 
     def __init__(self, state: object) -> None:
         self._bytes: bytes | None = None
@@ -95,4 +96,15 @@ def _copies_itself(kind: type) -> bool:
 def _is_faithful(kind: type) -> bool:
     """Whether pickling is known to preserve its instances. A bare `object` has only its identity, which is lost."""
     modules = (getattr(getattr(kind, hook, None), "__module__", None) or "builtins" for hook in _PICKLE_HOOKS)
-    return kind is not object and all(module.partition(".")[0] in _FAITHFUL_PACKAGES for module in modules)
+    is_restored = all(module.partition(".")[0] in _FAITHFUL_PACKAGES for module in modules)
+    return kind is not object and is_restored and not _has_named_instance(kind)
+
+
+def _has_named_instance(kind: type) -> bool:
+    """Whether a module or the class has a constant of the application's class, which `apply` may compare with `is`."""
+    if kind.__module__.partition(".")[0] in sys.stdlib_module_names or issubclass(kind, Enum):
+        return False
+    # `object.__getattribute__` does not trigger the import of a lazy module.
+    modules = [each for each in sys.modules.copy().values() if issubclass(type(each), ModuleType)]
+    namespaces = [*map(vars, kind.__mro__), *(object.__getattribute__(each, "__dict__") for each in modules)]
+    return any(kind in map(type, namespace.copy().values()) for namespace in namespaces)
