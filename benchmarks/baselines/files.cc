@@ -3,6 +3,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <fstream>
+#include <map>
+
 #include "harness/measure.h"
 
 namespace eventlog::bench {
@@ -26,6 +29,12 @@ GrowingFile::~GrowingFile() { close(fd_); }
 void GrowingFile::Write(std::string_view bytes) const {
   Check(write(fd_, bytes.data(), bytes.size()) == std::ssize(bytes), "cannot write");
 }
+
+void GrowingFile::StartWriteback(int64_t offset) const {
+  Check(sync_file_range(fd_, offset, 0, SYNC_FILE_RANGE_WRITE) == 0, "cannot start writeback");
+}
+
+void GrowingFile::Sync() const { Check(fdatasync(fd_) == 0, "cannot sync"); }
 
 SyncedFile::SyncedFile(const std::string& path, int64_t blocks)
     : blocks_(blocks), fd_(OpenOrDie(path, O_RDWR | O_CREAT | O_TRUNC)) {
@@ -62,6 +71,16 @@ void Evict(const std::string& path) {
   Check(fsync(fd) == 0, "cannot sync");
   Check(posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED) == 0, "cannot evict");
   close(fd);
+}
+
+IoCounts CountIo() {
+  std::ifstream file("/proc/self/io");
+  std::map<std::string, int64_t> counts;
+  for (std::string name; file >> name;) file >> counts[name];
+  Check(!counts.empty(), "cannot read /proc/self/io");
+  return {.written_bytes = counts["wchar:"],
+          .device_read_bytes = counts["read_bytes:"],
+          .device_written_bytes = counts["write_bytes:"] - counts["cancelled_write_bytes:"]};
 }
 
 }  // namespace eventlog::bench

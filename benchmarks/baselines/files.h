@@ -16,6 +16,9 @@ class GrowingFile {
   GrowingFile(const GrowingFile&) = delete;
   GrowingFile& operator=(const GrowingFile&) = delete;
   void Write(std::string_view bytes) const;
+  // Starts writing the dirty pages from `offset` on to the device, and does not wait for them.
+  void StartWriteback(int64_t offset) const;
+  void Sync() const;
 
  private:
   int fd_;
@@ -43,5 +46,13 @@ void ReadFile(const std::string& path, std::size_t block_bytes);
 
 // Syncs a file and removes it from the page cache.
 void Evict(const std::string& path);
+
+// The I/O of this process so far, from /proc.
+struct IoCounts {
+  int64_t written_bytes = 0;  // passed to write(2) and similar calls
+  int64_t device_read_bytes = 0;
+  int64_t device_written_bytes = 0;  // includes dirty pages, until their file is deleted
+};
+IoCounts CountIo();
 
 }  // namespace eventlog::bench

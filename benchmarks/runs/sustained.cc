@@ -8,7 +8,6 @@
 #include <deque>
 #include <filesystem>
 #include <future>
-#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -25,6 +24,9 @@ using SteadyClock = std::chrono::steady_clock;
 
 constexpr int64_t kRetentionBytes = 1 << 30;
 constexpr int64_t kSegmentBytes = 64 << 20;
+constexpr int64_t kWritebackBytes = 2 << 20;  // as in src/io/file_cache.cc
+constexpr int64_t kBareWriteBytes = 256 << 10;
+constexpr int64_t kValueBytes = 100;
 
 SteadyClock::time_point After(double seconds) {
   const std::chrono::duration<double> delay(seconds);
@@ -144,36 +146,53 @@ double Repeat(double seconds, int calls_per_clock_read, const Work& call) {
   return calls / took;
 }
 
-double BareMegabytesPerSecond(const std::string& parent, double seconds) {
+// Treats its files as the log treats segments: starts writeback as often, and fsyncs each one
+// before it is deleted. Otherwise the kernel would discard most pages without writing them.
+double BareBytesPerSecond(const std::string& parent, double seconds) {
   const Scratch scratch(parent);
-  const std::string block(256 << 10, 'v');
+  const std::string block(kBareWriteBytes, 'v');
   const auto path_of = [&](int64_t bytes) { return scratch / std::to_string(bytes); };
-  std::optional<GrowingFile> file;
+  std::deque<GrowingFile> files;
   int64_t written = 0;
   const double blocks = Repeat(seconds, 1, [&] {
-    if (written % kSegmentBytes == 0) {
-      file.emplace(path_of(written));
+    const int64_t offset = written % kSegmentBytes;
+    if (offset == 0) files.emplace_back(path_of(written));
+    if (offset == 0 && written >= kRetentionBytes) {
+      files.front().Sync();
+      files.pop_front();
       std::filesystem::remove(path_of(written - kRetentionBytes));
     }
-    file->Write(block);
-    written += std::ssize(block);
+    files.back().Write(block);
+    written += kBareWriteBytes;
+    if (written % kWritebackBytes == 0) {
+      files.back().StartWriteback(offset + kBareWriteBytes - kWritebackBytes);
+    }
   });
-  return blocks * static_cast<double>(block.size()) / 1e6;
+  return blocks * kBareWriteBytes;
+}
+
+double AppendedBytesPerSecond(const std::string& parent, double seconds) {
+  const Scratch scratch(parent);
+  const BusyLog busy(scratch / "log");
+  const std::string value(kValueBytes, 'v');
+  return kValueBytes *
+         Repeat(seconds, 1000, [&] { Check(busy.bulk.Append({.value = value}).status()); });
 }
 
 void MeasureThroughput(const std::string& parent, double seconds) {
-  double appends = 0;
-  {
-    const Scratch scratch(parent);
-    const BusyLog busy(scratch / "log");
-    const std::string value(100, 'v');
-    appends = Repeat(seconds, 1000, [&] { Check(busy.bulk.Append({.value = value}).status()); });
-  }
-  fmt::print(
-      "Unlimited appends of 100 bytes for {:.0f} s: {:.2f} M/s, {:.0f} MB/s. Bare `write` of 256 "
-      "KiB, "
-      "without fsync: {:.0f} MB/s\n",
-      seconds, appends / 1e6, appends * 100 / 1e6, BareMegabytesPerSecond(parent, seconds));
+  const auto row = [&](std::string_view name, int64_t bytes_per_call, const auto& measure) {
+    const int64_t before = CountIo().device_written_bytes;
+    const double rate = measure(parent, seconds);
+    const auto stored = static_cast<double>(CountIo().device_written_bytes - before);
+    fmt::print("| {} | {} | {:.0f} | {:.0f} | {:.0f} % |\n", name, bytes_per_call,
+               rate / static_cast<double>(bytes_per_call), rate / 1e6,
+               100 * stored / (rate * seconds));
+  };
+  fmt::print("| Unlimited, for {:.0f} s | Bytes per call | Calls/s | MB/s | Sent to the device |\n",
+             seconds);
+  fmt::print("|---|--:|--:|--:|--:|\n");
+  row("`Append` to a `process` topic", kValueBytes, AppendedBytesPerSecond);
+  row("Bare `write`, with the same writeback", kBareWriteBytes, BareBytesPerSecond);
 }
 
 }  // namespace
