@@ -22,6 +22,7 @@ struct Measurement {
   double theirs = 0;  // the result of the peer or baseline
   std::optional<Latency> our_latency = {};
   std::optional<Latency> their_latency = {};
+  std::string detail = {};  // the report shows that of the repetition with the median ratio
 };
 
 // The result of one side of a comparison.

@@ -63,6 +63,7 @@ void Report::Measure(const Benchmark& benchmark) {
   std::vector<double> ours;
   std::vector<double> theirs;
   std::vector<double> ratios;
+  std::map<double, std::string> details;  // by ratio
   std::vector<Latency> our_latencies;
   std::vector<Latency> their_latencies;
   const int repetitions = benchmark.is_slow ? kQuickRepetitions : settings_.repetitions;
@@ -72,6 +73,7 @@ void Report::Measure(const Benchmark& benchmark) {
     ours.push_back(figures.ours);
     theirs.push_back(figures.theirs);
     ratios.push_back(RatioOf(benchmark, figures.ours, figures.theirs));
+    details[ratios.back()] = figures.detail;
     if (figures.our_latency.has_value()) our_latencies.push_back(*figures.our_latency);
     if (figures.their_latency.has_value()) their_latencies.push_back(*figures.their_latency);
   }
@@ -81,6 +83,7 @@ void Report::Measure(const Benchmark& benchmark) {
   row.high = *std::max_element(ratios.begin(), ratios.end());
   row.latency = MedianLatency(our_latencies);
   row.versus_latency = MedianLatency(their_latencies);
+  row.detail = details[Median(ratios)];
   results_.push_back({benchmark, row, IsMet(benchmark.bar, row.ratio)});
   Print(results_.back());
 }
@@ -108,6 +111,7 @@ void Report::Print(const Result& result) {
     std::printf("; %s: %s", benchmark.versus.c_str(), LatencyText(*row.versus_latency).c_str());
   }
   std::printf("\n");
+  if (!row.detail.empty()) std::printf("  %s\n", row.detail.c_str());
   if (!benchmark.remark.empty()) std::printf("  %s\n", benchmark.remark.c_str());
   std::fflush(stdout);
 }
@@ -145,6 +149,7 @@ void Report::WriteJson() const {
       out["versus_p50_us"] = row.versus_latency->p50_us;
       out["versus_p99_us"] = row.versus_latency->p99_us;
     }
+    if (!row.detail.empty()) out["detail"] = row.detail;
     rows.push_back(std::move(out));
   }
   std::ofstream file(settings_.json);

@@ -21,6 +21,7 @@ struct Row {
   double high = 0;
   std::optional<Latency> latency = {};
   std::optional<Latency> versus_latency = {};
+  std::string detail = {};
 };
 
 class Report {
@@ -31,7 +32,7 @@ class Report {
   void Measure(const Benchmark& benchmark);
   // [{"name", "value", "unit", "versus", "versus_value", "ratio", "low", "high", "bar", "met"}, …];
   // Missing values are null. Rows with latencies also have "p50_us" and "p99_us", and if they have
-  // a baseline, "versus_p50_us" and "versus_p99_us".
+  // a baseline, "versus_p50_us" and "versus_p99_us". Rows with a detail have "detail".
   void WriteJson() const;
   // Prints the summary: missed targets and changed results.
   void PrintSummary() const;

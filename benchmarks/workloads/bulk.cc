@@ -1,9 +1,11 @@
 // Bulk appends, compared with write(2) of the same bytes and with LZ4 of the same blocks. Also the
-// latency of the append that rolls a segment.
+// cost of a record by the size of its batch, and the latency of the append that rolls a segment.
 #include <lz4.h>
 
 #include <algorithm>
+#include <cmath>
 #include <cstring>
+#include <deque>
 #include <random>
 #include <vector>
 
@@ -56,6 +58,35 @@ Measurement BulkVersusWrite(const std::string& parent, const std::string& source
     }
   };
   return {Megabytes(source.size(), SecondsOf(append)), Megabytes(source.size(), SecondsOf(write))};
+}
+
+// Returns the nanoseconds per record of AppendAll at its slowest batch size, and of Append. Each
+// size has its own log, and they alternate in short rounds. A maximum would select any size that
+// was interrupted, so each size counts with the lower quartile of its rounds.
+Measurement WorstBatchVersusSingle(const std::string& parent, int64_t per_round) {
+  constexpr int64_t kSizes[] = {10, 30, 100, 170, 300, 450, 600};
+  constexpr int64_t kRounds = 9;
+  const Scratch scratch(parent);
+  std::deque<OpenedTopic> logs;
+  const auto new_topic = [&] {
+    return logs.emplace_back(scratch / std::to_string(logs.size()), Durability::kProcess).topic;
+  };
+  std::vector<Work> works;
+  for (const int64_t size : kSizes) {
+    works.push_back([=, topic = new_topic()] { AppendTogether(topic, per_round, size); });
+  }
+  works.push_back([=, topic = new_topic()] { AppendSingly(topic, per_round); });
+  std::vector<double> nanoseconds;
+  for (const std::vector<double>& seconds : SecondsInTurn(kRounds, works)) {
+    nanoseconds.push_back(1e9 * Percentile(seconds, 0.25) / static_cast<double>(per_round));
+  }
+  const auto worst = std::max_element(nanoseconds.begin(), nanoseconds.end() - 1);
+  std::string detail =
+      absl::StrCat("worst: ", kSizes[worst - nanoseconds.begin()], " records; by size");
+  for (std::size_t i = 0; i < std::size(kSizes); ++i) {
+    absl::StrAppend(&detail, ", ", kSizes[i], ": ", std::lround(nanoseconds[i]), " ns");
+  }
+  return {.ours = *worst, .theirs = nanoseconds.back(), .detail = detail};
 }
 
 // Generated lines of a web server's log.
@@ -130,7 +161,14 @@ Benchmarks BulkBenchmarks(const Settings& settings) {
   const int64_t bulk_bytes = settings.Amount(int64_t{1} << 30, 8);
   const int64_t lines = settings.Amount(1'000'000);
   const int64_t rolls = settings.Amount(100);
+  const int64_t per_round = settings.Amount(100'000);
   return {
+      {.name = "append_all_worst_size_vs_append",
+       .unit = "nanoseconds, per record",
+       .versus = "single appends",
+       .bar = AtMost(0.8, 0.6),
+       .measure = [=] { return WorstBatchVersusSingle(parent, per_round); },
+       .remark = "AppendAll of 10 to 600 records, process durability"},
       {.name = "append_batch_vs_write",
        .unit = "MB/s",
        .versus = "write(2) of 256 KiB from the same source",
