@@ -20,6 +20,8 @@ namespace {
 constexpr int64_t kLookups = 5000;
 constexpr int64_t kHotKeys = 100;
 constexpr int64_t kCachedKeys = 20;  // their batches fit into the cache
+constexpr int64_t kWorkingSetKeys = 100'000;
+constexpr int64_t kLargeCacheBytes = 256 << 20;  // for the records of these keys
 constexpr char kLag[] = "min.compaction.lag.ms";
 
 // A topic that indexes its keys, and LMDB, each with the same records. Made once for all
@@ -31,30 +33,52 @@ class KeyedStores {
 
   // Median microseconds of a lookup among all keys, or among a few that are looked up often.
   Measurement Lookup(int64_t keys) const {
-    Make();
+    Open(LogTuning().cache_bytes);
+    return MedianMicros(keys, kLookups);
+  }
+  Measurement LookupAll() const { return Lookup(count_); }
+  // Like Lookup, when both sides have a large working set in the memory of the process.
+  Measurement LookupWorkingSet() const {
+    Open(kLargeCacheBytes);
+    for (int64_t i = 0; i < kWorkingSetKeys; ++i) {
+      LookUpOurs(i * (count_ / kWorkingSetKeys));
+      LookUpTheirs(i * (count_ / kWorkingSetKeys));
+    }
+    return MedianMicros(kWorkingSetKeys, kWorkingSetKeys);
+  }
+
+ private:
+  void LookUpOurs(int64_t key) const {
+    Check(Value(opened_->topic.Latest(KeyOf(key))).offset == key,
+          "the lookup returned the wrong record");
+  }
+  void LookUpTheirs(int64_t key) const {
+    Check(lmdb_->Get(static_cast<std::size_t>(key)).size() == kValueBytes,
+          "LMDB returned the wrong value");
+  }
+  Measurement MedianMicros(int64_t keys, int64_t lookups) const {
     std::mt19937_64 rng(1);
     const auto median = [&](const std::function<void(int64_t)>& look_up) {
       std::vector<double> seconds;
-      for (int64_t i = 0; i < kLookups; ++i) {
+      for (int64_t i = 0; i < lookups; ++i) {
         const auto key =
             static_cast<int64_t>(rng() % static_cast<uint64_t>(keys)) * (count_ / keys);
         seconds.push_back(SecondsOf([&] { look_up(key); }));
       }
       return Median(seconds) * 1e6;
     };
-    const double ours = median([&](int64_t key) {
-      Check(Value(opened_->topic.Latest(KeyOf(key))).offset == key,
-            "the lookup returned the wrong record");
-    });
-    const double theirs = median([&](int64_t key) {
-      Check(lmdb_->Get(static_cast<std::size_t>(key)).size() == kValueBytes,
-            "LMDB returned the wrong value");
-    });
-    return {ours, theirs};
+    return {median([&](int64_t key) { LookUpOurs(key); }),
+            median([&](int64_t key) { LookUpTheirs(key); })};
   }
-  Measurement LookupAll() const { return Lookup(count_); }
-
- private:
+  // Reopens the log if its cache has another size.
+  void Open(int64_t cache_bytes) const {
+    Make();
+    LogOptions options = opened_->log.options();
+    if (std::exchange(options.tuning.cache_bytes, cache_bytes) == cache_bytes) return;
+    Check(opened_->log.Close());
+    opened_ = std::make_unique<OpenedTopic>(options, TopicOptions{});
+    Check(opened_->log.RunMaintenance());  // builds the key indexes
+  }
   void Make() const {
     if (scratch_ != nullptr) return;
     scratch_ = std::make_unique<Scratch>(parent_);
@@ -307,6 +331,34 @@ class UncompactedLog {
   mutable double megabytes_ = 0;
 };
 
+Benchmarks LookupBenchmarks(const Settings& settings) {
+  const auto stores = std::make_shared<KeyedStores>(settings);
+  return {
+      {.name = "latest_cached_us",
+       .unit = "microseconds",
+       .bar = AtMost(5, 2.5),
+       .measure = [=] { return Measurement{stores->Lookup(kCachedKeys).ours}; },
+       .remark = "one of 20 keys, which the batch cache has"},
+      {.name = "latest_us",
+       .unit = "microseconds",
+       .bar = AtMost(40, 20),
+       .measure = [=] { return Measurement{stores->LookupAll().ours}; },
+       .remark = "one of 10 million keys, from the page cache"},
+      {.name = "latest_vs_lmdb",
+       .unit = "microseconds",
+       .versus = "LMDB, a lookup of the same keys",
+       .ratio = Ratio::kTheirsByOurs,
+       .measure = [=] { return stores->LookupAll(); },
+       .remark = "LMDB reads in place and has no checksums"},
+      {.name = "latest_working_set_vs_lmdb",
+       .unit = "microseconds",
+       .versus = "LMDB, a lookup of the same keys",
+       .ratio = Ratio::kTheirsByOurs,
+       .measure = [=] { return stores->LookupWorkingSet(); },
+       .remark = "one of 100,000 hot keys; cache_bytes is 256 MiB, and LMDB maps its whole file"},
+  };
+}
+
 Benchmarks EventSourcingBenchmarks(const Settings& settings) {
   const auto aggregates = std::make_shared<Aggregates>(settings);
   const std::string parent = settings.directory;
@@ -336,7 +388,6 @@ Benchmarks EventSourcingBenchmarks(const Settings& settings) {
 }  // namespace
 
 Benchmarks KeyBenchmarks(const Settings& settings) {
-  const auto stores = std::make_shared<KeyedStores>(settings);
   const auto uncompacted = std::make_shared<UncompactedLog>(settings);
   const std::string parent = settings.directory;
   const int64_t count = settings.Amount(1'000'000);
@@ -352,22 +403,6 @@ Benchmarks KeyBenchmarks(const Settings& settings) {
        .versus = "Topic::Latest alone",
        .measure = [=] { return ExpectedVersions(parent, count / 10); },
        .remark = "process durability; one of 100 keys"},
-      {.name = "latest_cached_us",
-       .unit = "microseconds",
-       .bar = AtMost(5, 2.5),
-       .measure = [=] { return Measurement{stores->Lookup(kCachedKeys).ours}; },
-       .remark = "one of 20 keys, which the batch cache has"},
-      {.name = "latest_us",
-       .unit = "microseconds",
-       .bar = AtMost(40, 20),
-       .measure = [=] { return Measurement{stores->LookupAll().ours}; },
-       .remark = "one of 10 million keys, from the page cache"},
-      {.name = "latest_vs_lmdb",
-       .unit = "microseconds",
-       .versus = "LMDB, a lookup of the same keys",
-       .ratio = Ratio::kTheirsByOurs,
-       .measure = [=] { return stores->LookupAll(); },
-       .remark = "LMDB reads in place and has no checksums"},
       {.name = "compact_vs_copy",
        .unit = "MB/s",
        .versus = "copying and syncing the same files",
@@ -386,7 +421,9 @@ Benchmarks KeyBenchmarks(const Settings& settings) {
        .measure = [=] { return uncompacted->Appends(); },
        .remark = "one writer; the log compacts in the background"},
   };
-  for (Benchmark& more : EventSourcingBenchmarks(settings)) benchmarks.push_back(std::move(more));
+  for (const auto some : {LookupBenchmarks, EventSourcingBenchmarks}) {
+    for (Benchmark& more : some(settings)) benchmarks.push_back(std::move(more));
+  }
   return benchmarks;
 }
 
