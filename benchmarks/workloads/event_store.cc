@@ -268,7 +268,7 @@ Benchmarks EventStoreBenchmarks(const Settings& settings) {
       {.name = "event_store_load_vs_sqlite",
        .unit = "microseconds",
        .versus = table,
-       .bar = AtMost(1, 0.5),
+       .bar = AtMost(0.5, 0.35),
        .measure = [=] { return LoadMicros(ours(), sqlite()); },
        .remark = "100 events, without a snapshot"},
       {.name = "event_store_commands_vs_sqlite",

@@ -103,8 +103,7 @@ class KeyedStores {
 // once for all repetitions.
 class Aggregates {
  public:
-  explicit Aggregates(const Settings& settings)
-      : parent_(settings.directory), events_each_(settings.Amount(1000, 2)) {}
+  explicit Aggregates(const Settings& settings) : parent_(settings.directory) {}
 
   // Median microseconds of History, and of reading the topic to find the same events.
   Measurement VersusScan() {
@@ -130,6 +129,7 @@ class Aggregates {
 
  private:
   static constexpr int64_t kAggregates = 1000;
+  static constexpr int64_t kEventsEach = 1000;
   static constexpr int kHistories = 100;
 
   // `load` returns the number of events of an aggregate.
@@ -137,7 +137,7 @@ class Aggregates {
     std::vector<double> seconds;
     for (int i = 0; i < runs; ++i) {
       const auto key = static_cast<int64_t>(rng_() % kAggregates);
-      seconds.push_back(SecondsOf([&] { Check(load(key) == events_each_, "events are missing"); }));
+      seconds.push_back(SecondsOf([&] { Check(load(key) == kEventsEach, "events are missing"); }));
     }
     return Median(seconds) * 1e6;
   }
@@ -154,14 +154,13 @@ class Aggregates {
     opened_ = std::make_unique<OpenedTopic>(
         LogOptions{.directory = *scratch_ / "eventlog"},
         TopicOptions{.durability = Durability::kProcess, .key_index = true});
-    for (int64_t i = 0; i < events_each_; ++i) AppendSingly(opened_->topic, kAggregates);
+    for (int64_t i = 0; i < kEventsEach; ++i) AppendSingly(opened_->topic, kAggregates);
     Check(opened_->log.RunMaintenance());  // builds the key indexes
-    sqlite_ = std::make_unique<SqliteEvents>(scratch_->path(), events_each_ * kAggregates,
+    sqlite_ = std::make_unique<SqliteEvents>(scratch_->path(), kEventsEach * kAggregates,
                                              kAggregates, kValue);
   }
 
   const std::string parent_;
-  const int64_t events_each_;
   std::mt19937_64 rng_{1};
   std::unique_ptr<Scratch> scratch_;
   std::unique_ptr<OpenedTopic> opened_;
@@ -380,6 +379,7 @@ Benchmarks EventSourcingBenchmarks(const Settings& settings) {
        .unit = "microseconds",
        .versus = "SQLite, a WITHOUT ROWID table clustered by the key",
        .ratio = Ratio::kTheirsByOurs,
+       .bar = AtLeast(1 / 1.2, 1),  // at most 1.2 times SQLite's time
        .measure = [=] { return aggregates->VersusSqlite(); },
        .remark = "the same events; SQLite reads mapped pages, without checksums"},
   };
