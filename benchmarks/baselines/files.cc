@@ -1,8 +1,11 @@
 #include "baselines/files.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
+#include <cstdio>
+#include <filesystem>
 #include <fstream>
 #include <map>
 
@@ -17,6 +20,25 @@ int OpenOrDie(const std::string& path, int flags) {
   const int fd = open(path.c_str(), flags | O_CLOEXEC, 0644);
   Check(fd >= 0, "cannot open a file");
   return fd;
+}
+
+// The kernel evicts no page that is in a page table. Unmapping the pages of a private, writable
+// mapping would lose its changes, so those stay.
+void UnmapPagesBelow(const std::string& directory) {
+  const std::string prefix = " " + std::filesystem::canonical(directory).string() + "/";
+  std::ifstream maps("/proc/self/maps");
+  for (std::string line; std::getline(maps, line);) {
+    if (line.find(prefix) == line.npos) continue;
+    void* begin = nullptr;
+    void* end = nullptr;
+    char mode[5] = {};
+    Check(std::sscanf(line.c_str(), "%p-%p %4s", &begin, &end, mode) == 3,
+          "cannot parse /proc/self/maps");
+    if (mode[1] == 'w' && mode[3] == 'p') continue;
+    const auto bytes = static_cast<char*>(end) - static_cast<char*>(begin);
+    Check(madvise(begin, static_cast<std::size_t>(bytes), MADV_DONTNEED) == 0,
+          "cannot unmap pages");
+  }
 }
 
 }  // namespace
@@ -71,6 +93,13 @@ void Evict(const std::string& path) {
   Check(fsync(fd) == 0, "cannot sync");
   Check(posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED) == 0, "cannot evict");
   close(fd);
+}
+
+void EvictAll(const std::string& directory) {
+  UnmapPagesBelow(directory);
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(directory)) {
+    if (entry.is_regular_file()) Evict(entry.path().string());
+  }
 }
 
 IoCounts CountIo() {

@@ -46,6 +46,9 @@ void ReadFile(const std::string& path, std::size_t block_bytes);
 
 // Syncs a file and removes it from the page cache.
 void Evict(const std::string& path);
+// Evicts all files below the directory, including the pages that this process has mapped. The
+// mappings stay valid. Releases the process's fcntl(2) locks on these files.
+void EvictAll(const std::string& directory);
 
 // The I/O of this process so far, from /proc.
 struct IoCounts {

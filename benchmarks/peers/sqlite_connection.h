@@ -26,6 +26,8 @@ class SqliteConnection {
   SqliteConnection(const SqliteConnection&) = delete;
   SqliteConnection& operator=(const SqliteConnection&) = delete;
 
+  // Whether reads use a mapping of the database, as they do initially.
+  void SetMapped(bool mapped) const { Set("mmap_size", mapped ? "2000000000" : "0"); }
   void Run(const std::string& sql) const;
   // The statement is valid as long as the connection.
   sqlite3_stmt* Prepare(const char* sql);
@@ -48,7 +50,7 @@ inline SqliteConnection::SqliteConnection(const std::string& path, Commits commi
   if (locking == Locking::kExclusive) Set("locking_mode", "exclusive");
   Set("journal_mode", "wal");
   Set("synchronous", commits == Commits::kDisk ? "2" : "0");
-  Set("mmap_size", "2000000000");
+  SetMapped(true);
   if (commits == Commits::kDisk) GrowWal(path + "-wal");
 }
 

@@ -24,6 +24,7 @@ class SqliteEventStore {
   explicit SqliteEventStore(const std::string& directory);
 
   void Run(const char* sql) const { db_.Run(sql); }
+  void SetMapped(bool mapped) const { db_.SetMapped(mapped); }
   // `version` counts the stream's events. An empty `command_id` is stored as NULL.
   void Insert(const NewEvent& event, int64_t version, std::string_view command_id);
   bool HasCommand(std::string_view id);

@@ -1,6 +1,7 @@
 // The event store against SQLite, and against itself with ten times the events. An event has 100
 // bytes of data and one tag. Each stored aggregate has 100 events, which are spread evenly over the
 // whole history. Every command has an ID, loads an aggregate and appends one event.
+#include <algorithm>
 #include <atomic>
 #include <ctime>
 #include <deque>
@@ -9,6 +10,8 @@
 #include <optional>
 #include <thread>
 
+#include "absl/strings/str_format.h"
+#include "baselines/files.h"
 #include "eventlog/aggregates.h"
 #include "eventlog/projection.h"
 #include "harness/measure.h"
@@ -24,6 +27,9 @@ constexpr int kCommandThreads = 16;
 // Every repetition loads the same aggregates, so the warm-up puts them into the page cache. Their
 // data exceeds the own caches of both systems.
 constexpr int64_t kLoadedAggregates = 1000;
+constexpr char kTable[] = "SQLite, an indexed event table, WAL, synchronous=FULL";
+constexpr int64_t kColdLoads = 15;
+constexpr int64_t kStoredEventBytes = 172;  // approximately, in a segment
 
 struct Changed {
   static constexpr std::string_view kType = "Changed";
@@ -51,6 +57,11 @@ void OnThreads(int count, const std::function<void(int thread)>& work) {
   for (int i = 0; i < count; ++i) threads.emplace_back(work, i);
 }
 
+struct ColdLoads {
+  double median_us = 0;
+  int64_t read_kib = 0;  // from the device, per load
+};
+
 // A filled store, and the workloads. The initial events are in commits of ten.
 class Contender {
  public:
@@ -69,6 +80,18 @@ class Contender {
   void LoadNext() {
     const int64_t entity = loads_++ % kLoadedAggregates * 7919 % entities();
     Check(Load(StreamOf(entity)).events == kEventsPerAggregate, "an aggregate is incomplete");
+  }
+  // Evicts the store's files from the page cache before each load.
+  ColdLoads LoadCold() {
+    std::vector<double> seconds;
+    int64_t bytes = 0;
+    while (std::ssize(seconds) < kColdLoads) {
+      EvictAll(directory());
+      const int64_t before = CountIo().device_read_bytes;
+      seconds.push_back(SecondsOf([&] { LoadNext(); }));
+      bytes += CountIo().device_read_bytes - before;
+    }
+    return {1e6 * Median(seconds), bytes / kColdLoads / 1024};
   }
   double CatchUpMillions() {
     int64_t count = 0;
@@ -99,7 +122,10 @@ class Contender {
 
 class OurStore final : public Contender {
  public:
-  OurStore(const std::string& parent, int64_t events) : Contender(parent, events) {
+  // The events fill about `segments` segments. 0: segments have their default size.
+  OurStore(const std::string& parent, int64_t events, int64_t segments = 0)
+      : Contender(parent, events),
+        segment_bytes_(segments == 0 ? 0 : events * kStoredEventBytes / segments) {
     std::atomic<int64_t> next = 0;
     OnThreads(64, [&](int) {
       for (int64_t first = next.fetch_add(10); first < events; first = next.fetch_add(10)) {
@@ -110,6 +136,8 @@ class OurStore final : public Contender {
     });
     Check(log_.RunMaintenance());
   }
+
+  int64_t Segments() const { return std::ssize(SegmentFiles(directory())); }
 
  private:
   void Execute(int /*thread*/, const std::string& id, const NewEvent& event) override {
@@ -128,8 +156,10 @@ class OurStore final : public Contender {
     }
   }
 
+  const int64_t segment_bytes_;
   Log log_ = Value(Log::Open({.directory = directory()}));
-  const EventStore store_ = Value(EventStore::Open(log_, "events"));
+  const EventStore store_ =
+      Value(EventStore::Open(log_, "events", {.topic = {.segment_bytes = segment_bytes_}}));
   const Aggregates<Entity> aggregates_{store_, {.cached_states = 0}};
 };
 
@@ -144,6 +174,14 @@ class SqliteStore final : public Contender {
     }
     loader.Run("COMMIT; PRAGMA wal_checkpoint(TRUNCATE)");
     for (int i = 0; i < kCommandThreads; ++i) connections_.emplace_back(directory());
+  }
+
+  // Like LoadCold, but with read(2) instead of a mapping, whose page faults read far ahead.
+  ColdLoads LoadColdUnmapped() {
+    connections_[0].SetMapped(false);
+    const ColdLoads loads = LoadCold();
+    connections_[0].SetMapped(true);
+    return loads;
   }
 
  private:
@@ -175,11 +213,11 @@ class SqliteStore final : public Contender {
 };
 
 // Returns a function that fills the store on its first call.
-template <typename Store>
-std::function<Contender&()> Lazily(const Settings& settings, int64_t events) {
+template <typename Store, typename... Arguments>
+std::function<Store&()> Lazily(const Settings& settings, int64_t events, Arguments... arguments) {
   return [store = std::make_shared<std::optional<Store>>(), parent = settings.directory,
-          count = settings.Amount(events)]() -> Contender& {
-    return store->has_value() ? **store : store->emplace(parent, count);
+          count = settings.Amount(events), arguments...]() -> Store& {
+    return store->has_value() ? **store : store->emplace(parent, count, arguments...);
   };
 }
 
@@ -187,6 +225,19 @@ Measurement LoadMicros(Contender& ours, Contender& theirs) {
   const auto seconds =
       SecondsInTurn(kLoadedAggregates, {[&] { ours.LoadNext(); }, [&] { theirs.LoadNext(); }});
   return {1e6 * Median(seconds[0]), 1e6 * Median(seconds[1])};
+}
+
+// SQLite's result is the better one of its two ways to read.
+Measurement ColdLoadMicros(OurStore& ours, SqliteStore& sqlite) {
+  const ColdLoads log = ours.LoadCold();
+  const ColdLoads mapped = sqlite.LoadCold();
+  const ColdLoads unmapped = sqlite.LoadColdUnmapped();
+  return {
+      .ours = log.median_us,
+      .theirs = std::min(mapped.median_us, unmapped.median_us),
+      .detail = absl::StrFormat(
+          "from the device per load: %d KiB; SQLite %d KiB in %.0f us, mapped %d KiB in %.0f us",
+          log.read_kib, unmapped.read_kib, unmapped.median_us, mapped.read_kib, mapped.median_us)};
 }
 
 // Returns the CPU time of the process per call, in microseconds.
@@ -249,6 +300,31 @@ Measurement CourseQueryMicros(const Settings& settings) {
   return {1e6 * Median(SecondsInTurn(200, {query})[0])};
 }
 
+// An aggregate has one or two events in each segment, as in a store of 5 GB with default segments.
+Benchmarks ManySegmentBenchmarks(const Settings& settings) {
+  const auto ours = Lazily<OurStore>(settings, 1'000'000, /*segments=*/80);
+  const auto sqlite = Lazily<SqliteStore>(settings, 1'000'000);
+  return {
+      {.name = "event_store_load_80_segments_vs_sqlite",
+       .unit = "microseconds",
+       .versus = kTable,
+       .bar = AtMost(1, 0.5),
+       .measure =
+           [=] {
+             Measurement loads = LoadMicros(ours(), sqlite());
+             loads.detail = absl::StrFormat("the store has %d segments", ours().Segments());
+             return loads;
+           },
+       .remark = "100 events, from the page cache"},
+      {.name = "event_store_load_80_segments_cold_vs_sqlite",
+       .unit = "microseconds",
+       .versus = kTable,
+       .bar = AtMost(1, 0.5),
+       .measure = [=] { return ColdLoadMicros(ours(), sqlite()); },
+       .remark = "the same; both stores are open, and are evicted before each load"},
+  };
+}
+
 }  // namespace
 
 Benchmarks EventStoreBenchmarks(const Settings& settings) {
@@ -256,24 +332,23 @@ Benchmarks EventStoreBenchmarks(const Settings& settings) {
   const auto large = Lazily<OurStore>(settings, 10'000'000);
   const auto sqlite = Lazily<SqliteStore>(settings, 1'000'000);
   const int64_t commands = settings.Amount(20'000);
-  const std::string table = "SQLite, an indexed event table, WAL, synchronous=FULL";
   const std::string small = "a store with a tenth of the events";
-  return {
+  Benchmarks all = {
       {.name = "event_store_catch_up_vs_sqlite",
        .unit = "million events/s",
-       .versus = table,
+       .versus = kTable,
        .bar = AtLeast(5, 10),
        .measure = [=] { return Measurement{ours().CatchUpMillions(), sqlite().CatchUpMillions()}; },
        .remark = "position, stream, type and data, in pages of 1,000, from the page cache"},
       {.name = "event_store_load_vs_sqlite",
        .unit = "microseconds",
-       .versus = table,
+       .versus = kTable,
        .bar = AtMost(0.5, 0.35),
        .measure = [=] { return LoadMicros(ours(), sqlite()); },
        .remark = "100 events, without a snapshot"},
       {.name = "event_store_commands_vs_sqlite",
        .unit = "commands/s",
-       .versus = table,
+       .versus = kTable,
        .bar = AtLeast(5, 10),
        .measure =
            [=] {
@@ -313,6 +388,8 @@ Benchmarks EventStoreBenchmarks(const Settings& settings) {
                                 ours().CommandsPerSecond(commands)};
            }},
   };
+  for (Benchmark& more : ManySegmentBenchmarks(settings)) all.push_back(std::move(more));
+  return all;
 }
 
 }  // namespace eventlog::bench
