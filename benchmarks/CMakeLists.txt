@@ -50,7 +50,7 @@ target_compile_definitions(bench PRIVATE
   EVENTLOG_BENCH_TOOL="$<TARGET_FILE:eventlog_tool>")
 target_link_libraries(bench PRIVATE
   eventlog::eventlog eventlog::kafka eventlog::replication_tcp eventlog::streams eventlog_compile
-  eventlog::event_store eventlog::postgres CLI11::CLI11
+  eventlog::event_store eventlog::postgres eventlog::testing CLI11::CLI11
   nlohmann_json::nlohmann_json ${EVENTLOG_LZ4}
   eventlog_xxhash PkgConfig::ROCKSDB PkgConfig::SQLITE leveldb::leveldb ${EVENTLOG_LMDB_LIBRARY})
 

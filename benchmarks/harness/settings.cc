@@ -48,8 +48,7 @@ Settings ParseArguments(int argc, char** argv) {
   Settings settings;
   settings.directory = std::filesystem::temp_directory_path().string();
   CLI::App app("Benchmarks eventlog against peer systems and hardware baselines.");
-  app.add_flag("--quick", settings.quick,
-               "Use smaller workloads, so that all benchmarks finish within six minutes");
+  app.add_flag("--quick", settings.quick, "Use smaller workloads and fewer repetitions");
   app.add_flag("--oversubscribe", settings.oversubscribe,
                "Run two busy processes per CPU during the benchmarks");
   app.add_option("--json", settings.json, "Write the results to this file");

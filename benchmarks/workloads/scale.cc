@@ -1,4 +1,5 @@
-// Many partitions: the cost of an idle partition, and the background work of an idle log.
+// Many partitions: the cost of an idle partition, the throughput on a slow disk, and the background
+// work of an idle log.
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -9,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "eventlog/testing/fault_file_system.h"
 #include "harness/child.h"
 #include "harness/measure.h"
 #include "workloads/benchmarks.h"
@@ -58,6 +60,41 @@ class WideLog {
   const std::string parent_;
   mutable std::unique_ptr<Scratch> scratch_;
 };
+
+// Returns the records per second that are acknowledged to an unlimited producer. The warm-up fills
+// the journal and the producer's buffer, so that checkpoints set the pace.
+double ProduceWithSlowFsyncs(const std::string& parent, absl::Duration duration) {
+  constexpr int32_t kWritten = 1000;
+  const Scratch scratch(parent);
+  FaultFileSystem files(FileSystem::Posix());
+  OpenedTopic opened({.directory = scratch.path(), .file_system = &files},
+                     {.partitions = kWritten});
+  Producer producer = Value(opened.log.NewProducer());
+  const auto send_for = [&](absl::Duration time) {
+    for (const absl::Time end = absl::Now() + time; absl::Now() < end;) {
+      for (int32_t i = 0; i < kWritten; ++i) {
+        Check(producer.Send(opened.topic, {.value = kValue, .partition = i}));
+      }
+    }
+  };
+  const auto acknowledged = [&] {
+    int64_t sum = 0;
+    for (int32_t i = 0; i < kWritten; ++i)
+      sum += Value(opened.topic.GetWatermarks(i)).high_watermark;
+    return static_cast<double>(sum);
+  };
+  files.Intercept([](const FaultFileSystem::Call& call) {
+    if (call.name.starts_with("Sync")) absl::SleepFor(absl::Milliseconds(2));
+    return absl::OkStatus();
+  });
+  send_for(duration / 2);
+  const double before = acknowledged();
+  const double seconds = SecondsOf([&] { send_for(duration); });
+  const double records = acknowledged() - before;
+  files.Heal();
+  Check(producer.Flush());
+  return records / seconds;
+}
 
 // Waits until no task is due any more, so that all batches are sealed and a checkpoint is made.
 void Settle() { absl::SleepFor(absl::Seconds(3)); }
@@ -112,6 +149,7 @@ double IdleSystemCalls(const std::string& parent) {
 Benchmarks ScaleBenchmarks(const Settings& settings) {
   const std::string parent = settings.directory;
   const auto wide = std::make_shared<const WideLog>(parent);
+  const absl::Duration producing = absl::Seconds(settings.Amount(20, 2));
   return {
       {.name = "partitions_10000_open_ms",
        .unit = "milliseconds",
@@ -133,6 +171,12 @@ Benchmarks ScaleBenchmarks(const Settings& settings) {
            [=] {
              return Measurement{wide->Opened([] { return static_cast<double>(OpenFiles()); })};
            }},
+      {.name = "partitions_1000_producer_slow_fsync",
+       .unit = "records/s",
+       .bar = AtLeast(120'000, 250'000),
+       .measure = [=] { return Measurement{ProduceWithSlowFsyncs(parent, producing)}; },
+       .remark = "one Producer, disk durability; each fsync takes 2 ms longer",
+       .is_slow = true},
       {.name = "idle_syscalls_per_second",
        .unit = "system calls/s",
        .bar = AtMost(0, 0),
