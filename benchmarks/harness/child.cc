@@ -13,6 +13,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <utility>
 
 #include "harness/measure.h"
 
@@ -38,6 +39,20 @@ int Forked(const std::function<void()>& work) {
   int status = 0;
   Check(waitpid(child, &status, 0) == child, "waitpid failed");
   return status;
+}
+
+pid_t Spawn(std::vector<std::string> command) {
+  std::vector<char*> arguments;
+  for (std::string& argument : command) arguments.push_back(argument.data());
+  arguments.push_back(nullptr);
+  const int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
+  const pid_t child = Fork([&] {
+    dup2(nowhere, STDOUT_FILENO);
+    execvp(arguments[0], arguments.data());
+    _exit(127);
+  });
+  close(nowhere);
+  return child;
 }
 
 int64_t EntriesOf(const char* directory) {
@@ -132,17 +147,14 @@ WorkingChild::~WorkingChild() {
   waitpid(pid_, nullptr, 0);
 }
 
-RunningProgram::RunningProgram(std::vector<std::string> command) {
-  std::vector<char*> arguments;
-  for (std::string& argument : command) arguments.push_back(argument.data());
-  arguments.push_back(nullptr);
-  const int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
-  pid_ = Fork([&] {
-    dup2(nowhere, STDOUT_FILENO);
-    execv(arguments[0], arguments.data());
-  });
-  close(nowhere);
+void RunProgram(std::vector<std::string> command) {
+  const std::string failure = command[0] + " failed";
+  int status = 0;
+  Check(waitpid(Spawn(std::move(command)), &status, 0) > 0 && status == 0, failure.c_str());
 }
+
+RunningProgram::RunningProgram(std::vector<std::string> command)
+    : pid_(Spawn(std::move(command))) {}
 
 // The program must have run the whole time, or the concurrent measurement is invalid.
 RunningProgram::~RunningProgram() {

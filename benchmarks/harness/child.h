@@ -57,10 +57,14 @@ class WorkingChild {
   const int pid_;
 };
 
+// Runs an external program, which must succeed, and discards its output. `command` is its path, or
+// a name to look up in PATH, and its arguments.
+void RunProgram(std::vector<std::string> command);
+
 // An external program that runs until this object is destroyed. Its output is discarded.
 class RunningProgram {
  public:
-  // The path of the program, and its arguments.
+  // `command` is as for RunProgram.
   explicit RunningProgram(std::vector<std::string> command);
   ~RunningProgram();
   RunningProgram(const RunningProgram&) = delete;
