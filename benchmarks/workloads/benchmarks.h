@@ -21,6 +21,7 @@ Benchmarks JobBenchmarks(const Settings& settings);
 Benchmarks ReplicaBenchmarks(const Settings& settings);
 Benchmarks KafkaBenchmarks(const Settings& settings);
 Benchmarks ScaleBenchmarks(const Settings& settings);
+Benchmarks OverheadBenchmarks(const Settings& settings);
 Benchmarks BackupBenchmarks(const Settings& settings);
 Benchmarks TopicBenchmarks(const Settings& settings);
 Benchmarks OutboxBenchmarks(const Settings& settings);
