@@ -13,6 +13,9 @@ bench_help() {
                             write for minutes, and report the longest pauses and the throughput.
                             Needs 10 GB of disk space
   bench sweep               measure throughput for record and batch sizes from 10 bytes to 1 MB
+  bench filesystems [--quick] [NAME...]
+                            compare `process` appends with LMDB on ext4, XFS, btrfs and overlayfs,
+                            in loop images, and also run the benchmarks NAME there. Needs root
   bench python [--quick] [--oversubscribe] [TEXT...]
                             benchmark the Python module against sqlite3 and job queues: all rows,
                             or those that contain TEXT. The rows "processes" compare producers and
@@ -78,6 +81,11 @@ bench() {
   case "${1:-}" in
     peers) build_preset bench logs_eventlog && benchmarks/logs/run.sh build-bench "${@:2}" ;;
     sustained | sweep) build_preset bench "bench_$1" && "build-bench/bin/bench_$1" "${@:2}" ;;
+    filesystems)
+      need e2fsprogs xfsprogs btrfs-progs
+      build_preset bench bench
+      benchmarks/file_systems.sh build-bench/bin/bench append_process_vs_lmdb "${@:2}"
+      ;;
     *) build_preset bench bench && build-bench/bin/bench "$@" ;;
   esac
 }
