@@ -30,14 +30,14 @@ add_executable(bench
   harness/settings.cc baselines/files.cc baselines/frames.cc baselines/futex.cc baselines/ring.cc
   peers/leveldb_store.cc peers/lmdb_store.cc peers/rocksdb_store.cc peers/sqlite_events.cc
   peers/sqlite_queue.cc peers/sqlite_store.cc
-  workloads/backup.cc workloads/bulk.cc workloads/disk.cc workloads/overhead.cc
+  workloads/backup.cc workloads/bulk.cc workloads/disk.cc workloads/kafka_load.cc workloads/overhead.cc
   workloads/follow.cc workloads/footprint.cc workloads/groups.cc workloads/guests.cc
   workloads/jobs.cc workloads/kafka.cc workloads/keys.cc workloads/open.cc workloads/outbox.cc
   workloads/poll.cc workloads/process.cc workloads/benchmarks.cc workloads/replicas.cc
   workloads/scale.cc workloads/shared.cc workloads/streams.cc workloads/topics.cc
   workloads/wake_up.cc workloads/workload.cc workloads/event_store.cc peers/sqlite_event_store.cc)
 add_dependencies(bench eventlog_tool static_example)
-set_source_files_properties(workloads/kafka.cc PROPERTIES  # false reports about std::optional
+set_source_files_properties(workloads/kafka_load.cc PROPERTIES  # false std::optional reports
   COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 target_include_directories(bench PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}

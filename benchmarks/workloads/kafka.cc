@@ -1,5 +1,4 @@
-// The server's CPU time per record for Kafka clients, and its group commit. The client sends
-// prebuilt requests, and reads only the lengths in the responses.
+// The server's CPU time per record for Kafka clients, and its group commit.
 #include <string>
 #include <thread>
 #include <utility>
@@ -8,74 +7,14 @@
 #include "baselines/frames.h"
 #include "eventlog/kafka_server.h"
 #include "eventlog/metrics.h"
-#include "format/record.h"
 #include "harness/child.h"
 #include "harness/measure.h"
-#include "kafka/protocol/admin_messages.h"
-#include "kafka/protocol/batch.h"
-#include "kafka/protocol/data_messages.h"
 #include "workloads/benchmarks.h"
+#include "workloads/kafka_load.h"
 #include "workloads/workload.h"
 
 namespace eventlog::bench {
 namespace {
-
-constexpr int64_t kSmallBatch = 150;   // 16 KB, the Java producer's default
-constexpr int64_t kLargeBatch = 9000;  // 1 MB, what librdkafka sends under load
-constexpr int kInFlightRequests = 3;   // in-flight requests per producer
-constexpr int32_t kFetchBytes = 1 << 20;
-constexpr int16_t kProduceVersion = 7;
-constexpr int16_t kFetchVersion = 11;
-
-template <typename Request>
-std::string Encoded(Request request, int16_t version) {
-  std::string frame;
-  int16_t key = Request::kApi.key;
-  int32_t correlation_id = 0;
-  std::string client = "bench";
-  kafka::Encoder encoder(&frame, version, /*flexible=*/false);
-  encoder(key, version, correlation_id, client, request);
-  return frame;
-}
-
-// The request has a batch for each of the partitions from `first` on.
-std::string ProduceFrame(int64_t records, int32_t first = 0, int32_t partitions = 1) {
-  std::string section;
-  for (int64_t i = 0; i < records; ++i) {
-    const auto delta = static_cast<int32_t>(i);
-    const ProducerRecord record = {.value = kValue};
-    const std::size_t at = section.size();
-    section.resize(at + internal::EncodedRecordBytes(record, 0, delta));
-    internal::EncodeRecord(section.data() + at, record, 0, delta);
-  }
-  internal::StoredBatch stored;
-  stored.header.base_timestamp_ms = stored.header.max_timestamp_ms =
-      absl::ToUnixMillis(Clock::System()->Now());
-  stored.header.record_count = static_cast<int32_t>(records);
-  stored.header.last_offset_delta = stored.header.record_count - 1;
-  stored.records = section;
-  std::string batch;
-  kafka::AppendBatch(stored, &batch);
-  kafka::ProduceRequest request;
-  request.acks = -1;
-  request.topics = {{kTopic, {}, {}}};
-  for (int32_t partition = first; partition < first + partitions; ++partition) {
-    request.topics[0].partitions.push_back({partition, kafka::BytesInFrame{batch}});
-  }
-  return Encoded(std::move(request), kProduceVersion);
-}
-
-std::string FetchFrame(int64_t offset) {
-  kafka::FetchRequest request;
-  request.max_wait_ms = 1000;
-  request.min_bytes = 1;
-  request.max_bytes = kFetchBytes;
-  kafka::FetchRequest::Partition partition;
-  partition.fetch_offset = offset;
-  partition.max_bytes = kFetchBytes;
-  request.topics = {{kTopic, {}, {partition}}};
-  return Encoded(std::move(request), kFetchVersion);
-}
 
 uint16_t PortOf(const KafkaServer& server) {
   const std::string address = server.address();
@@ -88,56 +27,6 @@ ServingChild ServeLog(const std::string& directory) {
     const KafkaServer server = Value(KafkaServer::Start(opened.log));
     wait(PortOf(server));
   });
-}
-
-// Sends the frame `count` times, and returns the size of a response.
-std::size_t SendAll(const FrameSocket& socket, const std::string& frame, int64_t count,
-                    int64_t in_flight) {
-  std::string answer;
-  for (int64_t sent = 0; sent < count + in_flight; ++sent) {
-    if (sent >= in_flight) Check(socket.Receive(&answer), "the server closed the connection");
-    if (sent < count) socket.Send(frame);
-  }
-  return answer.size();
-}
-
-// Returns the offset after the last of these batches.
-int64_t EndOf(std::string_view batches) {
-  constexpr std::size_t kHeadBytes = 12;  // not included in the batch length
-  int64_t end = 0;
-  while (!batches.empty()) {
-    int64_t base_offset = 0;
-    int32_t length = 0;
-    int32_t leader_epoch = 0;
-    int8_t magic = 0;
-    uint32_t crc = 0;
-    int16_t attributes = 0;
-    int32_t last_offset_delta = 0;
-    kafka::Decoder decoder(batches, 0, /*flexible=*/false);
-    decoder(base_offset, length, leader_epoch, magic, crc, attributes, last_offset_delta);
-    const std::size_t bytes = kHeadBytes + static_cast<std::size_t>(length);
-    Check(decoder.ok() && bytes <= batches.size(), "malformed batch");
-    end = base_offset + last_offset_delta + 1;
-    batches.remove_prefix(bytes);
-  }
-  return end;
-}
-
-// Fetches `records` records, and returns the number of responses.
-int64_t FetchAll(const FrameSocket& socket, int64_t records) {
-  std::string answer;
-  int64_t answers = 0;
-  for (int64_t offset = 0; offset < records; ++answers) {
-    socket.Send(FetchFrame(offset));
-    Check(socket.Receive(&answer), "the server closed the connection");
-    kafka::Decoder decoder(answer, kFetchVersion, /*flexible=*/false);
-    int32_t correlation_id = 0;
-    kafka::FetchResponse response;
-    decoder(correlation_id, response);
-    Check(decoder.ok() && response.topics.size() == 1, "malformed Fetch response");
-    offset = EndOf(response.topics[0].partitions.at(0).records.Join());
-  }
-  return answers;
 }
 
 // Returns the server's CPU time while `work` uses it, in nanoseconds per record.
@@ -159,25 +48,25 @@ double CpuToMove(std::size_t answer_bytes, const std::string& frame, int64_t cou
 
 Measurement Produce(const std::string& parent, int64_t batch, int64_t batches) {
   const Scratch scratch(parent);
-  const std::string frame = ProduceFrame(batch);
+  const std::string frame = ProduceFrame(kTopic, batch);
   std::size_t answer_bytes = 0;
   const double ours = CpuFor(ServeLog(scratch / "log"), batch * batches, [&](const auto& socket) {
-    answer_bytes = SendAll(socket, frame, batches, kInFlightRequests);
+    answer_bytes = ProduceAll(socket, frame, batches);
   });
   return {ours, CpuToMove(answer_bytes, frame, batches, kInFlightRequests, batch * batches)};
 }
 
 Measurement Fetch(const std::string& parent, int64_t batch, int64_t batches) {
   const Scratch scratch(parent);
-  const std::string frame = ProduceFrame(batch);
+  const std::string frame = ProduceFrame(kTopic, batch);
   const ServingChild server = ServeLog(scratch / "log");
-  SendAll(FrameSocket(server.port()), frame, batches, kInFlightRequests);
+  ProduceAll(FrameSocket(server.port()), frame, batches);
   int64_t answers = 0;
   const double ours = CpuFor(server, batch * batches, [&](const FrameSocket& socket) {
-    answers = FetchAll(socket, batch * batches);
+    answers = FetchAll(socket, kTopic, batch * batches);
   });
   const auto answer_bytes = static_cast<std::size_t>(std::ssize(frame) * batches / answers);
-  return {ours, CpuToMove(answer_bytes, FetchFrame(0), answers, 1, batch * batches)};
+  return {ours, CpuToMove(answer_bytes, FetchFrame(kTopic, 0), answers, 1, batch * batches)};
 }
 
 double FsyncsOf(const Log& log) {
@@ -205,7 +94,7 @@ Produced ProduceConcurrently(const std::string& parent, Durability durability, i
   const KafkaServer server = Value(KafkaServer::Start(opened.log));
   std::vector<std::string> frames;
   for (int32_t first = 0; first < kPartitions; first += width) {
-    frames.push_back(ProduceFrame(kRecords, first, width));
+    frames.push_back(ProduceFrame(kTopic, kRecords, first, width));
   }
   const int64_t requests = batches / width / kClients;
   const auto produce = [&](int64_t client) {
@@ -258,25 +147,14 @@ Benchmarks GroupCommits(const std::string& parent, const std::string& name, int3
 }
 
 double SecondsToCreateTopics(const std::string& parent) {
-  constexpr int16_t kVersion = 4;
   const Scratch scratch(parent);
   const ServingChild server = ServeLog(scratch / "log");
   const FrameSocket socket(server.port());
   return SecondsOf([&] {
     for (int first = 0; first < 4000; first += 500) {
-      kafka::CreateTopicsRequest request;
-      for (int i = first; i < first + 500; ++i)
-        request.topics.push_back({"topic-" + std::to_string(i), 1, 1});
-      socket.Send(Encoded(std::move(request), kVersion));
-      std::string answer;
-      Check(socket.Receive(&answer), "the server closed the connection");
-      kafka::Decoder decoder(answer, kVersion, /*flexible=*/false);
-      int32_t correlation_id = 0;
-      kafka::CreateTopicsResponse response;
-      decoder(correlation_id, response);
-      Check(decoder.ok() && response.topics.size() == 500 &&
-                response.topics.back().error_code == kafka::ErrorCode::kNone,
-            "the topics were not created");
+      std::vector<std::string> names;
+      for (int i = first; i < first + 500; ++i) names.push_back("topic-" + std::to_string(i));
+      Check(CreateTopics(socket, names), "the topics were not created");
     }
   });
 }
