@@ -29,8 +29,9 @@ add_executable(bench
   main.cc harness/child.cc harness/latencies.cc harness/measure.cc harness/report.cc
   harness/settings.cc baselines/files.cc baselines/frames.cc baselines/futex.cc baselines/ring.cc
   peers/leveldb_store.cc peers/lmdb_store.cc peers/rocksdb_store.cc peers/sqlite_events.cc
-  peers/sqlite_queue.cc peers/sqlite_store.cc
-  workloads/backup.cc workloads/bulk.cc workloads/disk.cc workloads/kafka_load.cc workloads/overhead.cc
+  peers/sqlite_queue.cc peers/sqlite_store.cc peers/apache_kafka.cc
+  workloads/backup.cc workloads/brokers.cc workloads/bulk.cc workloads/disk.cc
+  workloads/kafka_load.cc workloads/overhead.cc
   workloads/follow.cc workloads/footprint.cc workloads/groups.cc workloads/guests.cc
   workloads/jobs.cc workloads/kafka.cc workloads/keys.cc workloads/open.cc workloads/outbox.cc
   workloads/poll.cc workloads/process.cc workloads/benchmarks.cc workloads/replicas.cc

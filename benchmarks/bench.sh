@@ -6,6 +6,8 @@ bench_help() {
   bench [--quick] [--oversubscribe] [--json FILE] [--compare FILE] [NAME...]
                             benchmark eventlog against other stores and hardware baselines: all
                             benchmarks, or those whose names start with NAME
+  bench apache_kafka        compare the CPU time of `eventlog serve` and Apache Kafka. These run
+                            only by name, and need `./dev setup servers` and 7 GB of disk space
   bench peers [--quick] [TEXT...]
                             benchmark eventlog against other logs: all rows, or those that contain
                             TEXT. The peers need Go, Cargo, Maven and Java

@@ -19,8 +19,8 @@ namespace eventlog::bench {
 namespace {
 
 bool IsSelected(const Benchmark& benchmark, const Settings& settings) {
-  return settings.names.empty() ||
-         std::any_of(settings.names.begin(), settings.names.end(),
+  if (settings.names.empty()) return !benchmark.needs_setup;
+  return std::any_of(settings.names.begin(), settings.names.end(),
                      [&](const std::string& name) { return benchmark.name.starts_with(name); });
 }
 

@@ -30,6 +30,18 @@ int Connected(uint16_t port) {
   return fd;
 }
 
+// Returns a socket that listens on an unused local port.
+int Listen(uint16_t* port) {
+  const int listener = socket(AF_INET, SOCK_STREAM, 0);
+  sockaddr_in address = AddressOf(0);
+  socklen_t size = sizeof address;
+  auto* const any = reinterpret_cast<sockaddr*>(&address);
+  Check(bind(listener, any, size) == 0 && listen(listener, 1) == 0, "cannot listen");
+  Check(getsockname(listener, any, &size) == 0, "getsockname failed");
+  *port = ntohs(address.sin_port);
+  return listener;
+}
+
 }  // namespace
 
 FrameSocket::FrameSocket(uint16_t port) : FrameSocket(Connected(port)) {}
@@ -60,19 +72,31 @@ bool FrameSocket::ReadAll(char* to, std::size_t bytes) const {
   return true;
 }
 
+std::vector<uint16_t> UnusedPorts(int count) {
+  std::vector<int> listeners;
+  std::vector<uint16_t> ports;
+  while (std::ssize(ports) < count) listeners.push_back(Listen(&ports.emplace_back()));
+  for (const int listener : listeners) close(listener);
+  return ports;
+}
+
+bool IsListening(uint16_t port) {
+  const int fd = socket(AF_INET, SOCK_STREAM, 0);
+  const sockaddr_in to = AddressOf(port);
+  const bool connected = connect(fd, reinterpret_cast<const sockaddr*>(&to), sizeof to) == 0;
+  close(fd);
+  return connected;
+}
+
 void ServeBytes(std::size_t answer_bytes, const std::function<void(uint16_t port)>& wait) {
-  const int listener = socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in address = AddressOf(0);
-  socklen_t size = sizeof address;
-  auto* const any = reinterpret_cast<sockaddr*>(&address);
-  Check(bind(listener, any, size) == 0 && listen(listener, 1) == 0, "cannot listen");
-  Check(getsockname(listener, any, &size) == 0, "getsockname failed");
+  uint16_t port = 0;
+  const int listener = Listen(&port);
   std::thread server([&] {
     const FrameSocket client(accept(listener, nullptr, nullptr));
     const std::string answer(answer_bytes, 'a');
     for (std::string frame; client.Receive(&frame);) client.Send(answer);
   });
-  wait(ntohs(address.sin_port));
+  wait(port);
 }
 
 }  // namespace eventlog::bench

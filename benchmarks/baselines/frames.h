@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace eventlog::bench {
 
@@ -28,6 +29,10 @@ class FrameSocket {
 
   const int fd_;
 };
+
+// Returns local ports that are distinct and currently unused.
+std::vector<uint16_t> UnusedPorts(int count);
+bool IsListening(uint16_t port);
 
 // Responds to each frame of one client with `answer_bytes` bytes, and does nothing else. `wait` is
 // called with the port.

@@ -61,8 +61,9 @@ struct Benchmark {
   Target bar = {};  // 0: no target, the result is informational
   // Runs one complete repetition, from a fresh state.
   std::function<Measurement()> measure;
-  std::string remark = {};  // what each side does and does not do
-  bool is_slow = false;     // a repetition takes seconds, so it has only kQuickRepetitions
+  std::string remark = {};   // what each side does and does not do
+  bool is_slow = false;      // a repetition takes seconds, so it has only kQuickRepetitions
+  bool needs_setup = false;  // needs other software, so it runs only if it is selected by name
 };
 
 using Benchmarks = std::vector<Benchmark>;

@@ -70,6 +70,8 @@ class RunningProgram {
   RunningProgram(const RunningProgram&) = delete;
   RunningProgram& operator=(const RunningProgram&) = delete;
 
+  int pid() const { return pid_; }
+
  private:
   int pid_ = 0;
 };

@@ -27,6 +27,7 @@ Benchmarks TopicBenchmarks(const Settings& settings);
 Benchmarks OutboxBenchmarks(const Settings& settings);
 Benchmarks StreamBenchmarks(const Settings& settings);
 Benchmarks FootprintBenchmarks(const Settings& settings);
+Benchmarks BrokerBenchmarks(const Settings& settings);
 
 Benchmarks AllBenchmarks(const Settings& settings);
 
