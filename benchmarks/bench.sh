@@ -86,7 +86,8 @@ bench() {
     filesystems)
       need e2fsprogs xfsprogs btrfs-progs
       build_preset bench bench
-      benchmarks/file_systems.sh build-bench/bin/bench append_process_vs_lmdb "${@:2}"
+      benchmarks/file_systems.sh build-bench/bin/bench append_process_vs_lmdb \
+        append_process_accept_sigbus_vs_lmdb "${@:2}"
       ;;
     *) build_preset bench bench && build-bench/bin/bench "$@" ;;
   esac

@@ -14,6 +14,7 @@ namespace {
 
 constexpr char kMillions[] = "million records/s";
 constexpr char kRing[] = "copy and checksum into a shared ring, spilled by pwrite";
+constexpr char kLmdb[] = "LMDB, one record per transaction, WRITEMAP|NOSYNC|APPEND";
 constexpr int32_t kActive = 1000;
 
 // The functions below return millions of records per second. Each starts with an empty directory.
@@ -22,9 +23,9 @@ class Process {
   explicit Process(const Settings& settings)
       : parent_(settings.directory), count_(settings.Amount(2'000'000)) {}
 
-  double Eventlog(int32_t partitions = 1) const {
+  double Eventlog(int32_t partitions = 1, const LogTuning& tuning = {}) const {
     const Scratch scratch(parent_);
-    const OpenedTopic opened({.directory = scratch.path()},
+    const OpenedTopic opened({.directory = scratch.path(), .tuning = tuning},
                              {.partitions = partitions, .durability = Durability::kProcess});
     AppendSingly(opened.topic, kWarm);
     return Rate([&] { AppendSingly(opened.topic, count_); });
@@ -113,11 +114,21 @@ Benchmarks ProcessBenchmarks(const Settings& settings) {
   Benchmarks benchmarks = {
       {.name = "append_process_vs_lmdb",
        .unit = kMillions,
-       .versus = "LMDB, one record per transaction, WRITEMAP|NOSYNC|APPEND",
+       .versus = kLmdb,
        .bar = AtLeast(8, 10),
        .measure = [=] { return Measurement{process.Eventlog(), process.Peer(OpenLmdb)}; },
        .remark = "both survive SIGKILL, neither a power cut; LMDB has no checksums and may be "
                  "corrupt after one"},
+      {.name = "append_process_accept_sigbus_vs_lmdb",
+       .unit = kMillions,
+       .versus = kLmdb,
+       .bar = AtLeast(2, 4),  // at most half of LMDB's time
+       .measure =
+           [=] {
+             return Measurement{process.Eventlog(1, {.accept_sigbus = true}),
+                                process.Peer(OpenLmdb)};
+           },
+       .remark = "like LMDB, the log stores into its mapping on every file system"},
       {.name = "append_process_vs_ring",
        .unit = kMillions,
        .versus = kRing,
