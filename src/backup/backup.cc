@@ -88,8 +88,9 @@ absl::Status BackUp(const BackupInput& input) {
   EVENTLOG_ASSIGN_OR_RETURN(
       const auto target,
       BackupTarget::Open(input.file_system, input.directory, input.log_directory, run.log_id()));
-  LogCopier copier(run.source(), target->staging(), target->previous(),
-                   {.verify_all = input.options.verify, .on_copied = input.on_copied});
+  LogCopier copier(
+      run.source(), target->staging(), target->previous(),
+      {.verify_all = input.options.verify, .overlap = input.overlap, .on_copied = input.on_copied});
   const auto source = run.CopyWith(&copier);
   EVENTLOG_RETURN_IF_ERROR(WithRemedy(
       source.status(),
@@ -123,7 +124,7 @@ absl::Status Restore(const BackupInput& input) {
       const auto target,
       RestoreTarget::Open(input.file_system, input.directory, input.log_directory));
   LogCopier copier(run.source(), target->staging(), /*previous=*/"",
-                   {.may_link = false, .on_copied = input.on_copied});
+                   {.may_link = false, .overlap = input.overlap, .on_copied = input.on_copied});
   EVENTLOG_RETURN_IF_ERROR(
       WithRemedy(run.CopyWith(&copier).status(),
                  "nothing was restored. If the log still exists, repair the backup with `eventlog "

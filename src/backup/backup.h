@@ -31,6 +31,7 @@ struct BackupInput {
   std::string directory = {};         // the directory that receives the copy
   BackupOptions options = {};
   Clock* clock = Clock::System();
+  Overlap overlap = Overlap::kNever;
   HoldMetadata hold_metadata = [](const auto& read) { read(); };
   OnCopied on_copied = [](int64_t) { return absl::OkStatus(); };
   BackupFindings* findings = nullptr;  // optional output of BackUp

@@ -5,6 +5,7 @@
 #include "backup/backup_metadata.h"
 #include "backup/source.h"
 #include "base/error.h"
+#include "base/mutex.h"
 #include "format/file_names.h"
 #include "io/durable_file.h"
 
@@ -27,7 +28,8 @@ bool LogCopier::IsReused(const PartitionKey& partition, const SegmentName& segme
 
 absl::Status LogCopier::CopySegments(const LogCut& cut, const PartitionKey& key,
                                      const std::vector<SegmentExtent>& segments) {
-  if (segments.empty() && !copied_.contains(key)) return absl::OkStatus();
+  CopiedSegments& copied = copied_.at(key);
+  if (segments.empty() && copied.empty()) return absl::OkStatus();
   const PartitionCut& partition = cut.partitions.at(key);
   SegmentCopy copy = {
       .source = partition.directory,
@@ -35,7 +37,6 @@ absl::Status LogCopier::CopySegments(const LogCut& cut, const PartitionKey& key,
       .target = PartitionDirectory(target_, key.first, key.second),
       .identity = partition.identity,
       .max_epoch = cut.metadata.checkpoint.leader_epoch};
-  CopiedSegments& copied = copied_[key];
   EVENTLOG_RETURN_IF_ERROR(MakeDirectory(file_system_, copy.target));
   CopiedSegments outdated = std::exchange(copied, {});
   for (const SegmentExtent& segment : segments) {
@@ -59,20 +60,25 @@ absl::Status LogCopier::CopySegments(const LogCut& cut, const PartitionKey& key,
   return file_system_->SyncDirectory(copy.target);
 }
 
-absl::Status LogCopier::CopyPartition(const LogCut& cut, const PartitionKey& key) {
+absl::StatusOr<PartitionContents> LogCopier::CopyPartition(const LogCut& cut,
+                                                           const PartitionKey& key) {
   const PartitionCut& partition = cut.partitions.at(key);
-  EVENTLOG_ASSIGN_OR_RETURN(const PartitionContents contents,
+  EVENTLOG_ASSIGN_OR_RETURN(PartitionContents contents,
                             ReadPartitionContents(file_system_, partition));
   EVENTLOG_RETURN_IF_ERROR(CheckComplete(source_, cut, partition, contents.end_offset));
   EVENTLOG_RETURN_IF_ERROR(CopySegments(cut, key, contents.segments));
-  entries_[key] = EntryOfCopy(key, partition.checkpoint, contents);
+  return contents;
+}
+
+void LogCopier::AddToMetadata(const LogCut& cut, const PartitionKey& key,
+                              const PartitionContents& contents) {
+  entries_[key] = EntryOfCopy(key, cut.partitions.at(key).checkpoint, contents);
   for (JournalFrame frame : contents.frames) {
     frame.topic_id = key.first;
     frame.partition = key.second;
     if (journal_.back().bytes() >= kFullGroupBytes) journal_.emplace_back();
     journal_.back().Add(frame);
   }
-  return absl::OkStatus();
 }
 
 // Returns the order in which to copy the partitions. The later a partition is copied, the more
@@ -96,22 +102,36 @@ std::vector<PartitionKey> LogCopier::CopyOrder(const LogCut& cut) const {
 // copied, so that the retry has less to do. A deleted topic cannot be omitted, because the
 // application may have moved its records to another topic after the cut.
 absl::Status LogCopier::CopyPartitions(const LogCut& cut) {
+  const std::vector<PartitionKey> keys = CopyOrder(cut);
+  for (const PartitionKey& key : keys) copied_.try_emplace(key);
+  std::vector<PartitionContents> contents(keys.size());
+  Mutex mutex;  // for the next two, and short_lived_
   absl::Status outdated;
   std::set<int32_t> deleted;
-  for (const PartitionKey& key : CopyOrder(cut)) {
-    if (deleted.contains(key.first)) continue;
-    const absl::Status copied = CopyPartition(cut, key);
-    if (copied.ok()) continue;
-    if (IsTopicDeleted(source_, key.first)) {
-      deleted.insert(key.first);
-      outdated.Update(absl::UnavailableError("the log deletes topics faster than they are copied"));
-      continue;
+  const auto copy = [&](std::size_t i) -> absl::Status {
+    const int32_t topic_id = keys[i].first;
+    if (MutexLock lock(&mutex); deleted.contains(topic_id)) return absl::OkStatus();
+    auto copied = CopyPartition(cut, keys[i]);
+    if (copied.ok()) {
+      contents[i] = *std::move(copied);
+      return absl::OkStatus();
     }
-    short_lived_.insert(key);
-    if (!absl::IsNotFound(copied) && !absl::IsUnavailable(copied)) return copied;
-    outdated.Update(copied);
-  }
-  return outdated;
+    MutexLock lock(&mutex);
+    if (IsTopicDeleted(source_, topic_id)) {
+      deleted.insert(topic_id);
+      outdated.Update(absl::UnavailableError("the log deletes topics faster than they are copied"));
+      return absl::OkStatus();
+    }
+    short_lived_.insert(keys[i]);
+    const absl::Status& failed = copied.status();
+    if (!absl::IsNotFound(failed) && !absl::IsUnavailable(failed)) return failed;
+    outdated.Update(failed);
+    return absl::OkStatus();
+  };
+  EVENTLOG_RETURN_IF_ERROR(RunTasks(policy_.overlap, keys.size(), copy));
+  EVENTLOG_RETURN_IF_ERROR(outdated);
+  for (std::size_t i = 0; i < keys.size(); ++i) AddToMetadata(cut, keys[i], contents[i]);
+  return absl::OkStatus();
 }
 
 // Removes the partitions that an earlier attempt copied if their topic is no longer in `catalog`.

@@ -53,9 +53,11 @@ class LogCopier {
 
   std::vector<PartitionKey> CopyOrder(const LogCut& cut) const;
   absl::Status CopyPartitions(const LogCut& cut);
-  absl::Status CopyPartition(const LogCut& cut, const PartitionKey& key);
+  // These two may run concurrently for different partitions.
+  absl::StatusOr<PartitionContents> CopyPartition(const LogCut& cut, const PartitionKey& key);
   absl::Status CopySegments(const LogCut& cut, const PartitionKey& key,
                             const std::vector<SegmentExtent>& segments);
+  void AddToMetadata(const LogCut& cut, const PartitionKey& key, const PartitionContents& contents);
   absl::Status RemoveOtherPartitions(const CatalogFile& catalog);
 
   const CutSource& source_;
@@ -65,6 +67,7 @@ class LogCopier {
   const CopyPolicy policy_;
   // The source log's generation at the time when the segments in `copied_` were copied.
   uint64_t generation_ = 0;
+  // While partitions are copied, each has an entry, so that the map itself does not change.
   std::map<PartitionKey, CopiedSegments> copied_;
   std::set<PartitionKey> short_lived_;
   std::map<PartitionKey, PartitionCheckpoint> entries_;  // of the copy's checkpoint

@@ -138,8 +138,10 @@ absl::StatusOr<bool> SegmentCopier::Run() {
                          HaveSameBytes(copy_.file.get(), previous.get(), 0, bytes_) &&
                          LinkFrom(copy_.previous);
   if (!is_linked && !is_reused) {
-    EVENTLOG_RETURN_IF_ERROR(CopyFile(file_system_, copy_.file, source_path_, target_path_, bytes_,
-                                      [this](int64_t) { return policy_.on_copied(0); }));
+    EVENTLOG_RETURN_IF_ERROR(WriteNewFile(file_system_, target_path_, [this](File* target) {
+      return CopyBytes(copy_.file.get(), source_path_, target, bytes_,
+                       [this] { return policy_.on_copied(0); });
+    }));
   }
   EVENTLOG_RETURN_IF_ERROR(Verify());
   EVENTLOG_RETURN_IF_ERROR(CopyIndexes(is_linked ? &copy_.source : nullptr));

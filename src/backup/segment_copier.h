@@ -10,18 +10,21 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "backup/partition_contents.h"
+#include "base/concurrent_tasks.h"
 #include "eventlog/file_system.h"
 #include "format/identity.h"
 
 namespace eventlog::inline v1::internal {
 
 // Progress callback. It is called regularly with the number of segment bytes completed since the
-// last call, which may be 0. If it returns an error, the copy is cancelled.
+// last call, which may be 0. If it returns an error, the copy is cancelled. With Overlap::kIfSlow,
+// it must be thread-safe.
 using OnCopied = std::function<absl::Status(int64_t bytes)>;
 
 struct CopyPolicy {
   bool may_link = true;     // hard-link the source's rolled segments where possible
   bool verify_all = false;  // also verify rolled segments that are in the previous backup
+  Overlap overlap = Overlap::kNever;
   OnCopied on_copied = {};
 };
 

@@ -7,6 +7,7 @@
 
 #include "backup/backup.h"
 #include "backup/backup_directory.h"
+#include "base/mutex.h"
 #include "cli/commands.h"
 #include "cli/disk_usage.h"
 #include "cli/output.h"
@@ -58,7 +59,10 @@ absl::Status Copy(absl::Status (*copy)(const internal::BackupInput&), internal::
       {.what = activity + " " + input.log_directory, .total = SegmentBytes(input.log_directory)},
       shows_progress);
   input.file_system = FileSystem::Posix();
-  input.on_copied = [&progress](int64_t bytes) {
+  input.overlap = internal::Overlap::kIfSlow;
+  internal::Mutex mutex;
+  input.on_copied = [&](int64_t bytes) {
+    const internal::MutexLock lock(&mutex);
     progress.Add(bytes);
     return absl::OkStatus();
   };

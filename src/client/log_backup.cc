@@ -44,6 +44,7 @@ absl::Status BackUpOpenLog(Engine* engine, std::string_view directory,
                  .directory = std::string(directory),
                  .options = options,
                  .clock = engine->clock(),
+                 .overlap = engine->storage().overlap(),
                  .hold_metadata = hold_metadata,
                  .on_copied = check_open});
 }

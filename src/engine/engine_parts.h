@@ -49,7 +49,6 @@ struct Engine::Parts {
                              .needs_erasure = [this] { return eraser.is_needed(); }}};
   BackgroundTasks tasks{{.options = &engine->options_,
                          .health = &engine->health_,
-                         .role = &engine->role_,
                          .scheduler = &engine->scheduler_,
                          .partition_events = engine->notifier_.partition_events(),
                          .storage = engine->storage_.get(),
@@ -143,7 +142,6 @@ struct Engine::Parts {
   LogLoader loader{{.options = &engine->options_,
                     .time = &engine->time_,
                     .notifier = &engine->notifier_,
-                    .role = &engine->role_,
                     .storage = engine->storage_.get(),
                     .topics = &topics,
                     .checkpointed = checkpointed,

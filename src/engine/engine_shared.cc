@@ -142,7 +142,7 @@ absl::Status Engine::Quiesce(Gate* requests) {
   sender_.RunToEnd();
   compactor_.Stop();
   // Without a checkpoint, the next owner recovers as after a crash, which works on a full disk.
-  absl::Status stored = SealPartitions(topics_.Partitions(), *storage_, role_);
+  absl::Status stored = SealPartitions(topics_.Partitions(), *storage_);
   if (stored.ok() || IsDiskFull(stored)) stored = checkpointer_.Make();
   return stored.ok() || IsDiskFull(stored) ? health_.Check() : stored;
 }

@@ -44,10 +44,6 @@ class LogRole {
   // follower or a guest.
   absl::Status CheckWritable() const;
 
-  // Calls `task` with each index below `count`, until one call fails. In a shared log the calls may
-  // run concurrently, because other processes may be waiting for them.
-  absl::Status ForEachPartition(std::size_t count, PartitionTask task) const;
-
   // Null unless the log is shared.
   Sharing* sharing() const { return sharing_.get(); }
   void SetSharing(std::unique_ptr<Sharing> sharing) { sharing_ = std::move(sharing); }

@@ -112,9 +112,6 @@ class OwnerClient : public Mutations {
       const ShareConsumerOptions& options) = 0;
 };
 
-// Does disk I/O for the partition with the given index.
-using PartitionTask = absl::FunctionRef<absl::Status(std::size_t)>;
-
 // Thread-safe.
 class Sharing {
  public:
@@ -136,8 +133,6 @@ class Sharing {
   // poll's ConsumerRecords is cleared or destroyed.
   virtual void ReleaseHolder(ShareHolder holder) = 0;
   virtual Counts Count() const = 0;
-  // Implements LogRole::ForEachPartition.
-  virtual absl::Status Overlap(std::size_t count, PartitionTask task) = 0;
 
   // Called when the log closes. First sends the producers' queued records and ends the calls that
   // are waiting for the owner, within `timeout`. Then rejects new calls and stops serving guests.

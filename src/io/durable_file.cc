@@ -12,13 +12,6 @@ namespace {
 
 constexpr int64_t kCopyBytes = 1 << 20;  // per read and write
 
-absl::Status WriteNewFile(FileSystem* file_system, const std::string& path,
-                          absl::FunctionRef<absl::Status(File*)> write) {
-  EVENTLOG_ASSIGN_OR_RETURN(auto file, file_system->OpenFile(path, FileSystem::Open::kCreateNew));
-  EVENTLOG_RETURN_IF_ERROR(write(file.get()));
-  return file->SyncData();
-}
-
 // Makes a rename to `path` durable by fsyncing its directory. Until then, a power loss may leave
 // either the old or the new file at `path`.
 absl::Status SyncName(FileSystem* file_system, const std::string& path) {
@@ -108,26 +101,29 @@ absl::Status DurableRename(FileSystem* file_system, const std::string& from,
   return SyncName(file_system, to);
 }
 
-absl::Status CopyFile(FileSystem* file_system, std::shared_ptr<File> source,
-                      const std::string& from, const std::string& to, int64_t bytes,
-                      absl::FunctionRef<absl::Status(int64_t)> on_copied) {
-  return ReplaceFile(file_system, to, [&](File* copy) -> absl::Status {
-    std::string buffer;
-    for (int64_t at = 0; at < bytes; at += std::ssize(buffer)) {
-      buffer.resize(static_cast<std::size_t>(std::min(kCopyBytes, bytes - at)));
-      EVENTLOG_ASSIGN_OR_RETURN(const std::size_t got, source->ReadAt(at, absl::MakeSpan(buffer)));
-      if (got < buffer.size()) {
-        return MakeError(
-            ErrorReason::kDurableDataMissing,
-            fmt::format("{}: the file is shorter than the expected {} bytes", from, bytes));
-      }
-      const std::string_view piece = buffer;
-      EVENTLOG_RETURN_IF_ERROR(copy->WriteAt(at, {&piece, 1}));
-      EVENTLOG_RETURN_IF_ERROR(on_copied(std::ssize(buffer)));
+absl::Status WriteNewFile(FileSystem* file_system, const std::string& path,
+                          absl::FunctionRef<absl::Status(File*)> write) {
+  EVENTLOG_ASSIGN_OR_RETURN(auto file, file_system->OpenFile(path, FileSystem::Open::kCreateNew));
+  EVENTLOG_RETURN_IF_ERROR(write(file.get()));
+  return file->SyncData();
+}
+
+absl::Status CopyBytes(File* source, const std::string& from, File* target, int64_t bytes,
+                       absl::FunctionRef<absl::Status()> check) {
+  std::string buffer;
+  for (int64_t at = 0; at < bytes; at += std::ssize(buffer)) {
+    buffer.resize(static_cast<std::size_t>(std::min(kCopyBytes, bytes - at)));
+    EVENTLOG_ASSIGN_OR_RETURN(const std::size_t got, source->ReadAt(at, absl::MakeSpan(buffer)));
+    if (got < buffer.size()) {
+      return MakeError(
+          ErrorReason::kDurableDataMissing,
+          fmt::format("{}: the file is shorter than the expected {} bytes", from, bytes));
     }
-    source.reset();  // it may be `to`, and not every system can replace an open file
-    return absl::OkStatus();
-  });
+    const std::string_view piece = buffer;
+    EVENTLOG_RETURN_IF_ERROR(target->WriteAt(at, {&piece, 1}));
+    EVENTLOG_RETURN_IF_ERROR(check());
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> ReadWholeFile(FileSystem* file_system, const std::string& path,

@@ -59,13 +59,15 @@ absl::Status RemoveSpares(FileSystem* file_system, const std::string& path);
 // old file.
 absl::Status DurableRename(FileSystem* file_system, const std::string& from, const std::string& to);
 
-// Replaces `to`, like ReplaceFile, with a copy of the first `bytes` of `source`, which was opened
-// as `from`. That may be `to`. `on_copied` receives the size of each chunk, and can abort the copy
-// by returning an error. Fails with DataLoss (kDurableDataMissing) if the source is too short.
-absl::Status CopyFile(
-    FileSystem* file_system, std::shared_ptr<File> source, const std::string& from,
-    const std::string& to, int64_t bytes,
-    absl::FunctionRef<absl::Status(int64_t)> on_copied = [](int64_t) { return absl::OkStatus(); });
+// Creates the file `path`, lets `write` fill it, and fsyncs it, but not its directory.
+absl::Status WriteNewFile(FileSystem* file_system, const std::string& path,
+                          absl::FunctionRef<absl::Status(File*)> write);
+
+// Copies the first `bytes` of `source`, which was opened as `from`. Calls `check` after each chunk,
+// and stops at its error. Fails with DataLoss (kDurableDataMissing) if the source is too short.
+absl::Status CopyBytes(
+    File* source, const std::string& from, File* target, int64_t bytes,
+    absl::FunctionRef<absl::Status()> check = [] { return absl::OkStatus(); });
 
 // Reads the whole file. Fails with NotFound if it does not exist, and with DataLoss (kCorruptData)
 // if it is larger than `max_bytes`.

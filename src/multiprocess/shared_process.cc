@@ -13,7 +13,6 @@
 #include "fmt/format.h"
 #include "format/file_names.h"
 #include "multiprocess/guest/owner_connection.h"
-#include "multiprocess/owner/concurrent_tasks.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 namespace {
@@ -425,10 +424,6 @@ Sharing::Counts SharedProcess::Count() const {
   const bool has_owner = !has_reported_silence_.load() && link_.failure().ok();
   MutexLock lock(&mutex_);
   return {server_ == nullptr ? 0 : server_->guests(), has_owner};
-}
-
-absl::Status SharedProcess::Overlap(std::size_t count, PartitionTask task) {
-  return RunConcurrently(count, task);
 }
 
 void SharedProcess::Stop(absl::Duration timeout) {

@@ -53,7 +53,6 @@ class SharedProcess final : public Sharing {
   void AwaitGuests() override;
   void ReleaseHolder(ShareHolder holder) override { consumers_.ReleaseHolder(holder); }
   Counts Count() const override;
-  absl::Status Overlap(std::size_t count, PartitionTask task) override;
   void Stop(absl::Duration timeout) override EVENTLOG_LOCKS(mutex_);
   void Leave() override;
 

@@ -17,6 +17,7 @@
 #include "journal/arena.h"
 #include "journal/watermark_tracker.h"
 #include "partition/partition.h"
+#include "partition/segment_maintenance.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -112,7 +113,9 @@ absl::Status Partition::SpillChunks() {
     MutexLock lock(&mutex_);
     spare_chunk_.reset();
   }
-  return SealAll();
+  EVENTLOG_RETURN_IF_ERROR(SealAll());
+  maintenance_->TrimIfIdle();
+  return absl::OkStatus();
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -52,6 +52,17 @@ absl::Status SegmentMaintenance::TrimForClose() {
   return absl::OkStatus();
 }
 
+void SegmentMaintenance::TrimIfIdle() {
+  MutexLock segment_lock(&partition_.segment_mutex_);
+  if (!partition_.segments_.IsMostlyUnused() || partition_.environment_.health->poisoned()) return;
+  {
+    MutexLock lock(&partition_.mutex_);
+    if (!partition_.tail_.empty() || partition_.spare_chunk_ != nullptr) return;
+  }
+  const absl::Status trimmed = partition_.segments_.Trim();
+  if (!trimmed.ok()) partition_.SegmentFailed(trimmed).IgnoreError();  // may poison the log
+}
+
 RetentionView SegmentMaintenance::retention_view() const {
   RetentionView view;
   // Copy the segment list before reading the offsets. A segment that is created in between contains
@@ -102,7 +113,15 @@ absl::Status SegmentMaintenance::RemoveBelowLogStart() {
 
 bool SegmentMaintenance::NoteCheckpoint(const PartitionCheckpoint& durable) {
   const int64_t segment = durable.segment_base_offset;
+  checkpointed_position_.store(durable.position);
   return checkpointed_segment_.exchange(segment, std::memory_order_acq_rel) != segment;
+}
+
+std::optional<int64_t> SegmentMaintenance::BytesSinceCheckpoint(
+    const PartitionCheckpoint& entry) const {
+  const bool is_same = std::max<int64_t>(entry.segment_base_offset, 0) ==
+                       std::max<int64_t>(checkpointed_segment_.load(), 0);  // negative: no segment
+  return is_same ? std::optional(entry.position - checkpointed_position_.load()) : std::nullopt;
 }
 
 std::vector<std::shared_ptr<Segment>> SegmentMaintenance::ReplaceableSegments() const {

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -50,8 +51,14 @@ class SegmentMaintenance {
   // Informs the partition of its entry in a checkpoint that has become durable. Returns whether
   // that changed the result of ReplaceableSegments.
   bool NoteCheckpoint(const PartitionCheckpoint& durable);
+  // Returns how many bytes of the active segment lie between the durable checkpoint and `entry`, or
+  // nullopt if they reference different segments.
+  std::optional<int64_t> BytesSinceCheckpoint(const PartitionCheckpoint& entry) const;
   // Truncates preallocated space. Call it when the log closes, before the last checkpoint.
   absl::Status TrimForClose();
+  // Truncates the space that a small partition has reserved for an arena chunk, if it has no
+  // unsealed records. Otherwise thousands of idle partitions would occupy up to 128 KiB each.
+  void TrimIfIdle();
 
   // --- retention
   RetentionView retention_view() const;
@@ -77,6 +84,7 @@ class SegmentMaintenance {
   Partition& partition_;
   Mutex maintenance_mutex_;
   std::atomic<int64_t> checkpointed_segment_{0};  // base offset of the checkpointed segment
+  std::atomic<int64_t> checkpointed_position_{0};
   CompactionReport compaction_report_ ABSL_GUARDED_BY(partition_.mutex_);
 };
 

@@ -138,7 +138,10 @@ absl::Status SegmentRepair::Cut(const SegmentName& segment, int64_t bytes) {
   if (segment.base_offset < active_base_) {
     files_->Forget(path);
     EVENTLOG_ASSIGN_OR_RETURN(auto file, file_system_->OpenFile(path, FileSystem::Open::kReadOnly));
-    return CopyFile(file_system_, std::move(file), path, path, bytes);
+    return ReplaceFile(file_system_, path, [&](File* copy) {
+      // Closes the source before the rename, because not every system can replace an open file.
+      return CopyBytes(std::exchange(file, nullptr).get(), path, copy, bytes);
+    });
   }
   EVENTLOG_ASSIGN_OR_RETURN(const auto file, files_->Open(path));
   EVENTLOG_RETURN_IF_ERROR(file->Truncate(bytes));

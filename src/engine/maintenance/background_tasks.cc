@@ -82,7 +82,12 @@ void BackgroundTasks::ScheduleAging() {
 
 void BackgroundTasks::ScheduleAgingTasks() {
   environment_.scheduler->Schedule(seal_task_, environment_.options->tuning.batch_age);
-  ScheduleCheckpoint();
+  SchedulePeriodicCheckpoint();
+}
+
+void BackgroundTasks::SchedulePeriodicCheckpoint() const {
+  environment_.scheduler->Schedule(checkpoint_task_,
+                                   environment_.options->tuning.checkpoint_interval);
 }
 
 void BackgroundTasks::ScheduleAfterRoll() {
@@ -101,9 +106,11 @@ void BackgroundTasks::ScheduleAfterRoll() {
 void BackgroundTasks::MakeCheckpoint() {
   // Make the next append schedule the next checkpoint, even if the seal task is still pending.
   aging_scheduled_.store(false);
+  Checkpointer* const checkpointer = environment_.checkpointer;
+  const absl::Status made =
+      needs_checkpoint_.exchange(false) ? checkpointer->Make() : checkpointer->MakePeriodic();
   // Retry after a full disk. A large journal shrinks at a checkpoint once the log is idle.
-  const bool again =
-      !environment_.checkpointer->Make().ok() || journal()->files().bytes() > kSmallJournalBytes;
+  const bool again = !made.ok() || journal()->files().bytes() > kSmallJournalBytes;
   if (again && !environment_.health->poisoned()) ScheduleCheckpoint();
 }
 
@@ -136,9 +143,12 @@ absl::StatusOr<bool> BackgroundTasks::SealOlderThan(absl::Duration age) {
     if (*unsealed >= age) aged.push_back(partition);
     has_younger = has_younger || *unsealed < age;
   }
-  const absl::Status sealed = SealPartitions(aged, *environment_.storage, *environment_.role);
+  const absl::Status sealed = SealPartitions(aged, *environment_.storage);
   EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
-  for (const auto& partition : partitions) partition->maintenance().RollIfAged();
+  for (const auto& partition : partitions) {
+    partition->maintenance().RollIfAged();
+    partition->maintenance().TrimIfIdle();
+  }
   EVENTLOG_RETURN_IF_ERROR(sealed);
   return has_younger;
 }

@@ -21,7 +21,6 @@ class Checkpointer;
 struct TasksEnvironment {
   const LogOptions* options = nullptr;
   const Health* health = nullptr;
-  const LogRole* role = nullptr;
   Scheduler* scheduler = nullptr;
   PartitionEvents* partition_events = nullptr;
   const LogStorage* storage = nullptr;
@@ -43,8 +42,8 @@ class BackgroundTasks {
   void ScheduleFor(const TopicConfig& config);
   // Makes a checkpoint within `checkpoint_interval`.
   void ScheduleCheckpoint() {
-    environment_.scheduler->Schedule(checkpoint_task_,
-                                     environment_.options->tuning.checkpoint_interval);
+    needs_checkpoint_.store(true);
+    SchedulePeriodicCheckpoint();
   }
   void ScheduleKeyIndexing() { environment_.scheduler->Schedule(keys_task_, absl::ZeroDuration()); }
   void ScheduleWriteback() {
@@ -54,6 +53,7 @@ class BackgroundTasks {
  private:
   Journal* journal() const { return environment_.storage->journal(); }
   absl::Status AwaitJournalSpace(int64_t queued_bytes);
+  void SchedulePeriodicCheckpoint() const;
   void ScheduleAging();
   void ScheduleAgingTasks();
   void ScheduleAfterRoll();
@@ -69,6 +69,7 @@ class BackgroundTasks {
   const Scheduler::TaskId journal_task_;
   const Scheduler::TaskId keys_task_;
   const Scheduler::TaskId writeback_task_;
+  std::atomic<bool> needs_checkpoint_{false};  // Checkpointer::MakePeriodic is not enough
   std::atomic<bool> journal_scheduled_{false};
   std::atomic<bool> aging_scheduled_{false};
   std::atomic<bool> written_since_aging_{false};

@@ -38,13 +38,19 @@ void Checkpointer::Adopt(const Checkpoint& checkpoint) {
 }
 
 absl::Status Checkpointer::Make() {
-  return environment_.options->memory ? TrimInternalTopicsInMemory() : MakeWith({});
+  return environment_.options->memory ? TrimInternalTopicsInMemory()
+                                      : MakeWith(Purpose::kOrdinary, {});
 }
 
-absl::Status Checkpointer::MakeWith(absl::Span<const LogStart> log_starts) {
+absl::Status Checkpointer::MakePeriodic() {
+  return environment_.options->memory ? TrimInternalTopicsInMemory()
+                                      : MakeWith(Purpose::kPeriodic, {});
+}
+
+absl::Status Checkpointer::MakeWith(Purpose purpose, absl::Span<const LogStart> log_starts) {
   if (!environment_.role->writes_files()) return ReadOnlyError();
   FairMutexLock lock(&mutex_);
-  return MakeLocked(Purpose::kOrdinary, log_starts);
+  return MakeLocked(purpose, log_starts);
 }
 
 absl::Status Checkpointer::MakeLast() {
@@ -92,7 +98,7 @@ absl::Status Checkpointer::FreeJournalAtTarget() {
 
 int64_t Checkpointer::JournalBytesAfter(Purpose purpose) {
   if (purpose == Purpose::kClose) return kClosedJournalBytes;
-  const bool is_idle = purpose == Purpose::kOrdinary && target_.LowerIfIdle(Now());
+  const bool is_idle = purpose != Purpose::kFreeJournal && target_.LowerIfIdle(Now());
   return is_idle ? kSmallJournalBytes : INT64_MAX;
 }
 
@@ -107,8 +113,8 @@ absl::StatusOr<Journal::Mark> Checkpointer::MarkAndSeal(
                             journal()->SyncAndMark([&](GroupBuilder* group, int64_t room) {
                               carried.Collect(group, room);
                             }));
-  EVENTLOG_RETURN_IF_ERROR(SealPartitions(mark.carried ? carried.left() : partitions,
-                                          *environment_.storage, *environment_.role));
+  EVENTLOG_RETURN_IF_ERROR(
+      SealPartitions(mark.carried ? carried.left() : partitions, *environment_.storage));
   return mark;
 }
 
@@ -158,6 +164,21 @@ Checkpoint Checkpointer::Snapshot(const Pauses& pauses, std::vector<LogStart>* e
     if (emptied->size() == pauses.size() || wait > kLongestWait) return checkpoint;
     UncancellableSleep(wait);
   }
+}
+
+// Shrinking the journal, and compacting a segment that has rolled, also need a new checkpoint.
+bool Checkpointer::IsWorthWriting(const Checkpoint& checkpoint,
+                                  absl::Span<const std::shared_ptr<Partition>> partitions) const {
+  constexpr int64_t kSmallCheckpointBytes = 32 << 10;
+  const JournalFiles& files = journal()->files();
+  if (file_->bytes() <= kSmallCheckpointBytes || files.bytes() > kSmallJournalBytes) return true;
+  int64_t replayed_bytes = files.live_bytes();
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    const auto bytes = partitions[i]->maintenance().BytesSinceCheckpoint(checkpoint.partitions[i]);
+    if (!bytes.has_value()) return true;
+    replayed_bytes += *bytes;
+  }
+  return replayed_bytes >= file_->bytes();
 }
 
 void Checkpointer::ResizeReserve() const {
@@ -211,8 +232,10 @@ absl::Status Checkpointer::RunSteps(Purpose purpose, absl::Span<const LogStart> 
                                   start == log_start_of.end() ? 0 : start->second));
     return absl::OkStatus();
   };
-  EVENTLOG_RETURN_IF_ERROR(environment_.role->ForEachPartition(partitions.size(), sync));
+  EVENTLOG_RETURN_IF_ERROR(RunTasks(environment_.storage->overlap(), partitions.size(), sync));
   EVENTLOG_RETURN_IF_ERROR(journal()->NoteWatermarks());  // R22
+  const bool is_optional = purpose == Purpose::kPeriodic && pauses.empty();
+  if (is_optional && !IsWorthWriting(checkpoint, partitions)) return absl::OkStatus();
   EVENTLOG_RETURN_IF_ERROR(Replace(checkpoint));
   journal()->FreeBelow(mark);
   checkpointing.NoteFreed();
@@ -284,13 +307,13 @@ absl::Status Checkpointer::DeleteBelow(absl::Span<const LogStart> log_starts) {
 }
 
 absl::Status Checkpointer::CheckpointLogStarts(absl::Span<const LogStart> log_starts) {
-  absl::Status advanced = MakeWith(log_starts);
+  absl::Status advanced = MakeWith(Purpose::kOrdinary, log_starts);
   if (!IsDiskFull(advanced)) return advanced;
   // The disk is too full for a new checkpoint. Delete the segments that can be deleted without one,
   // which may free enough space, and retry.
   EVENTLOG_RETURN_IF_ERROR(
       environment_.storage->WithReserve([&] { return AdvanceBelowCheckpoint(log_starts); }));
-  return MakeWith(log_starts);
+  return MakeWith(Purpose::kOrdinary, log_starts);
 }
 
 // Rewrites the current checkpoint with higher log start offsets and no other change. The checkpoint

@@ -64,6 +64,9 @@ class Checkpointer {
   // Makes a checkpoint. In a memory log, only deletes old records of the internal topics. Fails
   // with PermissionDenied (kReadOnly) if this process does not write the files.
   absl::Status Make() EVENTLOG_LOCKS(mutex_);
+  // Like Make, but keeps a large checkpoint file while a recovery would replay fewer bytes than
+  // that file has. All records are durable afterwards in either case.
+  absl::Status MakePeriodic() EVENTLOG_LOCKS(mutex_);
   // Like Make, for a caller that holds a Guard. Not for memory logs.
   absl::Status MakeGuarded() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     return MakeLocked(Purpose::kOrdinary, {});
@@ -106,11 +109,12 @@ class Checkpointer {
 
  private:
   using Pauses = std::list<AppendPause>;
-  enum class Purpose { kOrdinary, kFreeJournal, kClose };
+  enum class Purpose { kOrdinary, kPeriodic, kFreeJournal, kClose };
 
   absl::Duration Now() const { return environment_.options->clock->Monotonic(); }
   Journal* journal() const { return environment_.storage->journal(); }
-  absl::Status MakeWith(absl::Span<const LogStart> log_starts) EVENTLOG_LOCKS(mutex_);
+  absl::Status MakeWith(Purpose purpose, absl::Span<const LogStart> log_starts)
+      EVENTLOG_LOCKS(mutex_);
   absl::Status MakeLocked(Purpose purpose, absl::Span<const LogStart> log_starts)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status MakeOnFullDisk(Purpose purpose, absl::Span<const LogStart> log_starts)
@@ -122,6 +126,9 @@ class Checkpointer {
   // paused partitions whose records are all in that state.
   Checkpoint Snapshot(const Pauses& pauses, std::vector<LogStart>* emptied) const;
   bool IsDueOnFullDisk() const;
+  // `checkpoint` has an entry for each of `partitions`.
+  bool IsWorthWriting(const Checkpoint& checkpoint,
+                      absl::Span<const std::shared_ptr<Partition>> partitions) const;
   // Returns the size to which the journal shrinks after the checkpoint.
   int64_t JournalBytesAfter(Purpose purpose) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::StatusOr<Journal::Mark> MarkAndSeal(

@@ -17,7 +17,7 @@ constexpr std::size_t kPartitionsPerStep = 128;
 }  // namespace
 
 absl::Status SealPartitions(absl::Span<const std::shared_ptr<Partition>> partitions,
-                            const LogStorage& storage, const LogRole& role) {
+                            const LogStorage& storage) {
   absl::Status status;
   for (std::size_t first = 0; first < partitions.size(); first += kPartitionsPerStep) {
     std::vector<Sealing> sealings;
@@ -31,7 +31,7 @@ absl::Status SealPartitions(absl::Span<const std::shared_ptr<Partition>> partiti
       results[i] = sealings[i].Finish();
       return absl::OkStatus();
     };
-    EVENTLOG_RETURN_IF_ERROR(role.ForEachPartition(pending.size(), finish));
+    EVENTLOG_RETURN_IF_ERROR(RunTasks(storage.overlap(), pending.size(), finish));
     for (const absl::Status& result : results) {
       if (!result.ok() && !IsRefusal(result)) return result;  // the log is poisoned
       status.Update(result);

@@ -130,7 +130,7 @@ absl::Status LogLoader::Recover(RecoveryMode mode) {
                                environment_.time,
                                environment_.storage->kind(),
                                environment_.options->random,
-                               environment_.role};
+                               environment_.storage->overlap()};
   // In a repair mode, release the whole reserve before starting. If the repair ran out of disk
   // space and had to be restarted, the second run would not report what the first run had repaired.
   if (mode != RecoveryMode::kRefuse) environment_.storage->reserve()->ReleaseAll();

@@ -25,7 +25,6 @@ struct LoaderEnvironment {
   const LogOptions* options = nullptr;
   LogTime* time = nullptr;
   Notifier* notifier = nullptr;
-  const LogRole* role = nullptr;
   const LogStorage* storage = nullptr;
   const OpenTopics* topics = nullptr;
   CheckpointedTopics checkpointed = {};

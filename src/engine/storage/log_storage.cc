@@ -68,6 +68,13 @@ void LogStorage::Open(std::unique_ptr<FileSystem> own_file_system) {
       std::make_unique<TopicCatalog>(options.memory ? nullptr : monitored, options.directory);
 }
 
+// A manual clock makes the log deterministic.
+Overlap LogStorage::overlap() const {
+  const LogOptions& options = *environment_.options;
+  const bool is_serial = options.memory || !*options.background_thread || options.clock->IsManual();
+  return is_serial ? Overlap::kNever : Overlap::kIfSlow;
+}
+
 void LogStorage::AnnounceIn(Announcements announcements) {
   journal_->ProveIn(announcements.proof);
   catalog_->AnnounceIn(announcements.changes.get());

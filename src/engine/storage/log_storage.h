@@ -8,6 +8,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "base/concurrent_tasks.h"
 #include "base/health.h"
 #include "base/log_time.h"
 #include "base/storage_errors.h"
@@ -66,6 +67,8 @@ class LogStorage {
     if (environment_.replicas != nullptr) return LogKind::kReplicated;
     return environment_.options->memory ? LogKind::kMemory : LogKind::kDisk;
   }
+  // Whether the disk I/O of different partitions may run on temporary threads.
+  Overlap overlap() const;
   FileSystem* file_system() const { return file_system_; }
   // Wraps file_system(), counts its I/O errors in errors(), and connects it to reserve().
   FileSystem* monitored_files() const { return monitored_files_.get(); }

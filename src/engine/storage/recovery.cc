@@ -242,7 +242,7 @@ absl::Status LogRecovery::FinishPartitions() {
   }
   RecoveryReport& report = recovered_.report;
   const auto finish = [this](std::size_t i) { return examined_[i].recovery->Finish(); };
-  EVENTLOG_RETURN_IF_ERROR(input_.role->ForEachPartition(examined_.size(), finish));
+  EVENTLOG_RETURN_IF_ERROR(RunTasks(input_.overlap, examined_.size(), finish));
   for (const auto& [topic, key, recovery] : examined_) {
     PartitionRecoveryResult& result = recovery->result();
     report.records_replayed += result.records_replayed;

@@ -11,9 +11,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/concurrent_tasks.h"
 #include "catalog/checkpoint_file.h"
 #include "catalog/topic_catalog.h"
-#include "engine/role.h"
 #include "eventlog/file_system.h"
 #include "eventlog/log.h"
 #include "format/checkpoint.h"
@@ -34,7 +34,7 @@ struct RecoveryInput {
   LogTime* time = nullptr;
   LogKind kind = LogKind::kDisk;  // for kReplicated, the leader epoch is not incremented
   Random* random = nullptr;       // for the first leader epoch of a restored log
-  const LogRole* role = nullptr;
+  Overlap overlap = Overlap::kNever;
 };
 
 struct RecoveredLog {

@@ -330,9 +330,14 @@ absl::Status TopicManager::RemoveTopic(const std::shared_ptr<TopicState>& topic,
   environment_.notifier->guests()->Notify();
   // Also block compaction, which writes into the partition directories. If deleting one partition
   // fails, continue with the others, because calls that wait on any of them must be woken.
-  environment_.compactor->RunBetweenSteps([&] {
-    for (const auto& partition : topic->partitions()) files->Update(partition->Delete());
-  });
+  std::vector<absl::Status> results(topic->partitions().size());
+  const auto remove = [&](std::size_t i) {
+    results[i] = topic->partition(static_cast<int32_t>(i))->Delete();
+    return absl::OkStatus();
+  };
+  environment_.compactor->RunBetweenSteps(
+      [&] { files->Update(RunTasks(environment_.storage->overlap(), results.size(), remove)); });
+  for (const absl::Status& result : results) files->Update(result);
   ResizeReserve();
   return environment_.health->Check();
 }

@@ -40,7 +40,8 @@ class BackedUpLog {
 
   BackedUpLog() {
     files_.Intercept([this](const FaultFileSystem::Call& call) {
-      if (call.name == "WriteAt" && call.path.ends_with(".log.tmp")) ++segment_writes_;
+      if (call.name == "WriteAt" && call.path.contains(".tmp/") && call.path.ends_with(".log"))
+        ++segment_writes_;
       const bool crosses = call.name == "Link" && call.path.starts_with("log/segments/");
       return crosses ? absl::InternalError("Invalid cross-device link") : absl::OkStatus();
     });

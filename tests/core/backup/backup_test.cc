@@ -31,7 +31,7 @@ class OtherDisk {
  public:
   OtherDisk() {
     files_.Intercept([this](const FaultFileSystem::Call& call) {
-      const bool is_segment = call.path.ends_with(".log.tmp");
+      const bool is_segment = call.path.contains(".tmp/") && call.path.ends_with(".log");
       if (call.name == "WriteAt" && is_segment) ++copied_;
       const bool is_link = call.name == "Link" && !call.path.starts_with("copy/");
       return is_link ? absl::InternalError("Invalid cross-device link") : absl::OkStatus();

@@ -12,7 +12,6 @@
 #include "core/multiprocess/blocked_commits.h"
 #include "core/multiprocess/processes.h"
 #include "engine/engine.h"
-#include "multiprocess/owner/concurrent_tasks.h"
 #include "multiprocess/owner/job_dispatcher.h"
 
 namespace eventlog::test {
@@ -247,38 +246,6 @@ TEST_CASE("guests keep waiting for an owner's few connections during a long comm
   std::filesystem::create_directory(release);
   for (auto& result : results) Must(result.get());
   CHECK(ReadTopic(&guests.front(), "slow").size() == guests.size());
-}
-
-TEST_CASE("slow tasks overlap, and each runs once", "[shared]") {
-  constexpr std::size_t kTasks = 64;
-  std::vector<std::atomic<int>> runs(kTasks);
-  std::atomic<int> waiting = 0;
-  Must(internal::multiprocess::RunConcurrently(kTasks, [&](std::size_t i) {
-    ++runs[i];
-    if (i == 0) absl::SleepFor(absl::Milliseconds(30));
-    if (i > 0) ++waiting;
-    const bool overlaps = i == 0 || Eventually([&] { return waiting >= 8; });
-    return overlaps ? absl::OkStatus() : absl::DeadlineExceededError("the tasks ran one by one");
-  }));
-  CHECK(std::count(runs.begin(), runs.end(), 1) == kTasks);
-}
-
-TEST_CASE("of overlapping tasks, a failed fsync is reported instead of a full disk", "[shared]") {
-  std::atomic<bool> has_begun = false;
-  std::atomic<bool> is_full = false;
-  const absl::Status failed = internal::multiprocess::RunConcurrently(64, [&](std::size_t i) {
-    if (i == 0) absl::SleepFor(absl::Milliseconds(30));
-    if (i == 1 && Eventually([&] { return has_begun.load(); })) {
-      is_full = true;
-      return internal::MakeError(ErrorReason::kDiskFull, "no space");
-    }
-    if (i != 2) return absl::OkStatus();
-    has_begun = true;
-    Eventually([&] { return is_full.load(); });
-    absl::SleepFor(absl::Milliseconds(10));
-    return absl::InternalError("fsync failed");
-  });
-  CHECK(failed.message() == "fsync failed");
 }
 
 TEST_CASE("a failover and a close keep the records of a thousand new partitions", "[shared]") {

@@ -31,7 +31,7 @@ int64_t FirstOffsetRead(Segment* segment, int64_t offset) {
 TEST_CASE("a new segment has its header and room for the first batch", "[segment]") {
   SegmentFixture fixture;
   fixture.place.name = 30;
-  for (const auto& [first_bytes, file_bytes] : {std::pair<int64_t, int64_t>{0, 64 << 10},
+  for (const auto& [first_bytes, file_bytes] : {std::pair<int64_t, int64_t>{0, 4 << 10},
                                                 {65480, 64 << 10},
                                                 {65481, 128 << 10},
                                                 {10 << 20, 16 << 20},
@@ -98,25 +98,25 @@ TEST_CASE("a segment allocates only the bytes it needs if preallocating more hit
   REQUIRE((segment)->Reserve(700).ok());
   CHECK(fixture.OpenFile()->Size().value() == kSegmentHeaderBytes + 700);
   REQUIRE((segment)->Reserve(701).ok());
-  CHECK(fixture.OpenFile()->Size().value() > 64 << 10);
+  CHECK(fixture.OpenFile()->Size().value() > 4 << 10);
 }
 
 TEST_CASE("Segment::Reserve does not allocate space that is already reserved", "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Create({});
   fixture.disk.ResetCounts();
-  REQUIRE(segment->Reserve((64 << 10) - kSegmentHeaderBytes).ok());
+  REQUIRE(segment->Reserve((4 << 10) - kSegmentHeaderBytes).ok());
   CHECK(fixture.disk.Count("Allocate") == 0);
-  REQUIRE(segment->Reserve(64 << 10).ok());
+  REQUIRE(segment->Reserve(4 << 10).ok());
   CHECK(fixture.disk.Count("Allocate") == 1);
-  CHECK(fixture.OpenFile()->Size().value() == 128 << 10);
+  CHECK(fixture.OpenFile()->Size().value() == 8 << 10);
 }
 
 TEST_CASE("segment preallocation steps double up to 16 MiB", "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Create({});
   const auto file = fixture.OpenFile();
-  int64_t size = 64 << 10;
+  int64_t size = 4 << 10;
   while (size < 80 << 20) {
     REQUIRE(segment->Reserve(size).ok());  // exceeds the file by the header size
     const int64_t step = file->Size().value() - size;

@@ -1,4 +1,4 @@
-#include "multiprocess/owner/concurrent_tasks.h"
+#include "base/concurrent_tasks.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -12,13 +12,13 @@
 #include "base/process.h"
 #include "base/thread.h"
 
-namespace eventlog::inline v1::internal::multiprocess {
+namespace eventlog::inline v1::internal {
 namespace {
 
 constexpr int64_t kAloneNs = 20'000'000;
 constexpr std::size_t kMaxThreads = 32;
 constexpr std::size_t kTasksPerThread = 4;
-constexpr std::size_t kDescriptorsPerThread = 32;  // a task uses two; the rest is the application's
+constexpr std::size_t kDescriptorsPerThread = 32;  // a task uses four at most
 
 class TaskQueue {
  public:
@@ -63,9 +63,10 @@ class TaskQueue {
 
 }  // namespace
 
-absl::Status RunConcurrently(std::size_t count, absl::FunctionRef<absl::Status(std::size_t)> task) {
+absl::Status RunTasks(Overlap overlap, std::size_t count,
+                      absl::FunctionRef<absl::Status(std::size_t)> task) {
   TaskQueue tasks(count, task);
-  const int64_t alone_until_ns = MonotonicNs() + kAloneNs;
+  const int64_t alone_until_ns = overlap == Overlap::kNever ? INT64_MAX : MonotonicNs() + kAloneNs;
   while (tasks.RunNext() && MonotonicNs() < alone_until_ns) continue;
   std::vector<Thread> threads(std::min(
       {kMaxThreads, tasks.left() / kTasksPerThread, DescriptorLimit() / kDescriptorsPerThread}));
@@ -79,4 +80,4 @@ absl::Status RunConcurrently(std::size_t count, absl::FunctionRef<absl::Status(s
   return tasks.status();
 }
 
-}  // namespace eventlog::inline v1::internal::multiprocess
+}  // namespace eventlog::inline v1::internal
