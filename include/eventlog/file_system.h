@@ -74,9 +74,21 @@ class File {
   // Maps the first `bytes` of the file as shared, writable memory until the File is destroyed. A
   // forked child does not inherit the mapping. May be called once per File. FailedPrecondition: a
   // second call, or the file is shorter. Unimplemented: this file system cannot map files, or
-  // cannot guarantee disk space for a store into the memory; the log then works without the
-  // mapping.
+  // cannot guarantee disk space for a store into the memory; the log then tries MapUnsafe.
   [[nodiscard]] virtual absl::StatusOr<absl::Span<char>> MapShared(int64_t bytes) = 0;
+
+  // What MapUnsafe allows.
+  enum class Access {
+    kRead,   // reading, at scattered positions
+    kWrite,  // reading and writing
+  };
+  // Maps the first `bytes` of the file as shared memory, until the result is destroyed. The file
+  // may be shorter. An access may raise SIGBUS, so the log only passes this memory to system calls,
+  // unless LogTuning::accept_sigbus is set. Returns null if the file cannot be mapped, which is the
+  // default; the log then uses ReadAt and WriteAt.
+  [[nodiscard]] virtual std::shared_ptr<char> MapUnsafe(int64_t /*bytes*/, Access /*access*/) {
+    return nullptr;
+  }
 };
 
 // Opens and manages files by path. Implementations must be thread-safe. Every method may block on

@@ -41,7 +41,8 @@ set(linux
   console/event_stores security/digest)
 list(JOIN linux | linux)
 add_executable(broker
-  ${src}/inspect/stored_file.cc ${src}/os/fallback/boot_id.cc ${src}/os/posix/system_clock.cc)
+  ${src}/inspect/stored_file.cc ${src}/os/fallback/boot_id.cc ${src}/os/fallback/staging_memory.cc
+  ${src}/os/posix/system_clock.cc)
 file(GLOB kafka LIST_DIRECTORIES ON ${src}/services/kafka/* ${src}/test_broker/*)
 list(FILTER kafka EXCLUDE REGEX /wasm$)
 foreach(folder client engine catalog group partition journal segment format io base)

@@ -1,13 +1,10 @@
-// Writes records into a chunk of the arena, in the order that lets them survive a process crash.
+// The writer's view of a chunk of the arena.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
 
-#include "base/assert.h"
-#include "base/uuid.h"
 #include "format/arena_chunk.h"
 
 namespace eventlog::inline v1::internal {
@@ -28,37 +25,20 @@ class ArenaChunk {
   // Adds a record to the chunk's checksum. The caller must already have encoded the record in the
   // chunk, directly after the previous one.
   void Add(std::string_view record) { chain_ = ChainRecord(chain_, record); }
-  // Stores the length and checksum of the added records in the chunk's header, so that they survive
-  // a process crash. `end` is their end position in the chunk.
-  void Publish(std::size_t end) {
-    EVENTLOG_ASSERT(end <= capacity_);
-    published_word()->store(PublishedWord(end, chain_), std::memory_order_release);
-  }
+  // Stores the added records in the arena's file, so that they survive a process crash. `end` is
+  // their end position in the chunk. Returns false if the file cannot take them, usually because
+  // the disk is full. The chunk then keeps its earlier records, and accepts no more.
+  [[nodiscard]] virtual bool Publish(std::size_t end) = 0;
 
  protected:
-  // `file` is the mapping of an arena file.
-  ArenaChunk(char* file, std::size_t slot, std::size_t units)
-      : capacity_(units * kArenaUnitBytes),
-        slot_bytes_(file + slot * kArenaSlotBytes),
-        bytes_(file + kArenaTableBytes + slot * kArenaUnitBytes) {}
-  void StoreHeader(const ArenaChunkHeader& header, const Uuid& log_id) {
-    published_word()->store(0, std::memory_order_relaxed);
-    // The chunk must be unpublished before its header changes, because the process may crash
-    // between any two stores. The file receives stores in program order, so only compiler
-    // reordering must be prevented.
-    std::atomic_signal_fence(std::memory_order_seq_cst);
-    chain_ = StoreArenaChunkHeader(slot_bytes_, header, log_id);
-  }
+  ArenaChunk(char* bytes, std::size_t capacity) : bytes_(bytes), capacity_(capacity) {}
+
+  uint64_t chain() const { return chain_; }
+  void StartChain(uint64_t header_hash) { chain_ = header_hash; }
 
  private:
-  std::atomic<uint64_t>* published_word() const {
-    static_assert(std::atomic<uint64_t>::is_always_lock_free, "a crash must not tear the word");
-    return reinterpret_cast<std::atomic<uint64_t>*>(slot_bytes_ + kPublishedAt);
-  }
-
-  const std::size_t capacity_;
-  char* const slot_bytes_;
   char* const bytes_;
+  const std::size_t capacity_;
   uint64_t chain_ = 0;  // running checksum of the added records
 };
 

@@ -60,6 +60,8 @@ class SealedPartition {
   int64_t proven_end_offset() const {
     return std::max(proven_.log_start_offset, proven_.end_offset);
   }
+  // Returns the base offset of the segment that the checkpoint references, or -1.
+  int64_t checkpointed_segment() const { return proven_.segment_base_offset; }
   // Returns the end of the last segment that a compaction or an erasure has written, or 0. Its
   // records are durable, and its batches may be larger than the original ones.
   int64_t rewritten_end_offset() const;

@@ -1,6 +1,7 @@
 #include "io/file_cache.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 #include <vector>
 
@@ -52,6 +53,23 @@ absl::StatusOr<std::shared_ptr<File>> FileCache::OpenNew(const std::string& path
     Insert(path, file);
     return file;
   }
+}
+
+std::shared_ptr<const char> FileCache::MapIfBusy(const std::string& path, int64_t bytes,
+                                                 int64_t reads) {
+  // A page fault maps 64 KiB, and costs a few reads. Creating the mapping costs some more.
+  constexpr int64_t kBytesPerRead = 16 << 10;
+  constexpr int64_t kLeastReads = 32;
+  MutexLock lock(&mutex_);
+  const auto found = entries_.find(path);
+  if (found == entries_.end() || found->second.file == nullptr) return nullptr;
+  Mapping& mapping = found->second.mapping;
+  if (bytes <= mapping.bytes) return mapping.memory;
+  mapping.reads += reads;
+  if (mapping.reads < kLeastReads + bytes / kBytesPerRead) return nullptr;
+  bytes = static_cast<int64_t>(std::bit_ceil(static_cast<uint64_t>(bytes)));  // the file may grow
+  mapping = {found->second.file->MapUnsafe(bytes, File::Access::kRead), bytes};
+  return mapping.memory;
 }
 
 void FileCache::MarkDirty(const std::string& path) {
@@ -111,16 +129,19 @@ bool FileCache::IsDirty(const std::string& path) const {
 
 void FileCache::Forget(const std::string& path) {
   std::shared_ptr<File> file;  // closed without the lock: that frees a deleted file, which is slow
+  Mapping mapping;
   MutexLock lock(&mutex_);
   const auto found = entries_.find(path);
   if (found == entries_.end()) return;
   Unlink(&found->second);
   file = std::move(found->second.file);
+  mapping = std::move(found->second.mapping);
   entries_.erase(found);
   sync_ended_.NotifyAll();
 }
 
 void FileCache::ForgetAll() {
+  gatherer_.Clear();
   MutexLock lock(&mutex_);
   entries_.clear();
   clean_.clear();
@@ -161,6 +182,7 @@ void FileCache::Insert(const std::string& path, std::shared_ptr<File> file) {
   // Replaces the cached descriptor, if any. There is one if the file was deleted externally and has
   // now been created again.
   named.second.file = std::move(file);
+  named.second.mapping = {};
   Touch(&named);
 }
 
@@ -240,6 +262,7 @@ void FileCache::CloseUnlessUsed(const std::string& path) {
   if (entry.file.use_count() > 1 || (entry.dirty && entry.failure.ok())) return;
   Unlink(&entry);
   entry.file = nullptr;
+  entry.mapping = {};
   if (entry.failure.ok()) entries_.erase(found);
 }
 

@@ -25,6 +25,7 @@
 #include "absl/status/statusor.h"
 #include "base/mutex.h"
 #include "eventlog/file_system.h"
+#include "io/gatherer.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -44,6 +45,12 @@ class FileCache {
   absl::StatusOr<std::shared_ptr<File>> Open(const std::string& path);
   // Creates the file and keeps it open. Returns AlreadyExists if it exists.
   absl::StatusOr<std::shared_ptr<File>> Create(const std::string& path);
+
+  // Counts `reads` scattered reads of an open file, and returns a mapping of its first `bytes` for
+  // gatherer(). Returns null until the reads have cost about as much as mapping the pages would.
+  // The cache drops the mapping when it closes the file.
+  std::shared_ptr<const char> MapIfBusy(const std::string& path, int64_t bytes, int64_t reads);
+  Gatherer* gatherer() { return &gatherer_; }
 
   // Marks `path` as having unsynced bytes. Call it before the write, while holding the pointer that
   // Open returned.
@@ -77,9 +84,15 @@ class FileCache {
   struct Entry;
   using Named = std::pair<const std::string, Entry>;
   using LruList = std::list<Named*>;  // most recently used first
+  struct Mapping {
+    std::shared_ptr<const char> memory = {};
+    int64_t bytes = 0;
+    int64_t reads = 0;  // since the last attempt to map the file
+  };
   struct Entry {
     // Null if the file is closed. The entry then exists only to record `failure` or `dirty`.
     std::shared_ptr<File> file;
+    Mapping mapping;
     bool dirty = false;
     int64_t new_bytes = 0;                    // written since the last fsync or writeback
     bool syncing = false;                     // a thread is in SyncData, without the mutex
@@ -117,6 +130,7 @@ class FileCache {
   const std::size_t max_open_files_;
   const std::size_t max_dirty_files_;
   const std::function<void()> schedule_writeback_;
+  Gatherer gatherer_;
   mutable Mutex mutex_;
   CondVar sync_ended_;
   std::unordered_map<std::string, Entry> entries_ ABSL_GUARDED_BY(mutex_);

@@ -84,6 +84,9 @@ class MonitoredFile final : public File {
   absl::StatusOr<absl::Span<char>> MapShared(int64_t bytes) override {
     return Monitor(errors_, [&] { return inner_->MapShared(bytes); });
   }
+  std::shared_ptr<char> MapUnsafe(int64_t bytes, Access access) override {
+    return inner_->MapUnsafe(bytes, access);
+  }
 
  private:
   const std::unique_ptr<File> inner_;

@@ -25,11 +25,12 @@ absl::Status WriteZeros(File* file, int64_t begin, int64_t end) {
   return absl::OkStatus();
 }
 
-absl::Status EraseContents(File* file, int64_t end) {
+absl::StatusOr<bool> EraseRange(File* file, int64_t begin, int64_t end) {
   constexpr int64_t kReadBytes = 256 << 10;
-  std::string buffer(static_cast<std::size_t>(std::min(end, kReadBytes)), '\0');
+  std::string buffer;
   bool has_written = false;
-  for (int64_t begin = 0; begin < end; begin += kReadBytes) {
+  for (; begin < end; begin += kReadBytes) {
+    buffer.resize(static_cast<std::size_t>(std::min(end - begin, kReadBytes)));
     EVENTLOG_ASSIGN_OR_RETURN(const std::size_t read, file->ReadAt(begin, absl::MakeSpan(buffer)));
     const std::string_view bytes(buffer.data(), read);
     std::size_t used = 0;
@@ -40,6 +41,11 @@ absl::Status EraseContents(File* file, int64_t end) {
     EVENTLOG_RETURN_IF_ERROR(WriteZeros(file, begin, begin + static_cast<int64_t>(used)));
     has_written = has_written || used > 0;
   }
+  return has_written;
+}
+
+absl::Status EraseContents(File* file, int64_t end) {
+  EVENTLOG_ASSIGN_OR_RETURN(const bool has_written, EraseRange(file, 0, end));
   return has_written ? file->SyncData() : absl::OkStatus();
 }
 

@@ -2,14 +2,15 @@
 
 #include <algorithm>
 #include <bit>
-#include <cstring>
 #include <thread>
 #include <utility>
 
+#include "base/assert.h"
 #include "base/error.h"
 #include "format/file_names.h"
 #include "io/durable_file.h"
 #include "io/zeros.h"
+#include "journal/arena_file.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -38,42 +39,29 @@ std::size_t FindRemainder(uint64_t free) {
   return kArenaSlots;
 }
 
-// Maps the whole file, after allocating disk space for all of it, even if it already existed.
-absl::StatusOr<absl::Span<char>> MapWhole(File* file) {
-  constexpr auto kBytes = static_cast<int64_t>(kArenaFileBytes);
-  EVENTLOG_ASSIGN_OR_RETURN(const int64_t size, file->Size());
-  if (size > kBytes) EVENTLOG_RETURN_IF_ERROR(file->Truncate(kBytes));
-  EVENTLOG_RETURN_IF_ERROR(file->Allocate(0, kBytes));
-  EVENTLOG_ASSIGN_OR_RETURN(const absl::Span<char> bytes, file->MapShared(kBytes));
-  if (size != kBytes) EVENTLOG_RETURN_IF_ERROR(WriteZeros(file, 0, kBytes));
-  return bytes;
-}
-
-// Zeroes `bytes`, and returns whether any byte changed. Blocks that are already zero are skipped,
-// so that their pages are not dirtied.
-bool ZeroBytes(absl::Span<char> bytes) {
-  bool has_written = false;
-  for (std::size_t at = 0; at < bytes.size(); at += kZeros.size()) {
-    const absl::Span<char> block = bytes.subspan(at, kZeros.size());
-    if (IsAllZeros({block.data(), block.size()})) continue;
-    std::memset(block.data(), 0, block.size());
-    has_written = true;
-  }
-  return has_written;
-}
-
 }  // namespace
 
 class Arena::Chunk final : public ArenaChunk {
  public:
-  Chunk(Arena* arena, char* mapping, std::size_t its_file, std::size_t its_slot, std::size_t units)
-      : ArenaChunk(mapping, its_slot, units), file(its_file), slot(its_slot), arena_(arena) {}
+  Chunk(Arena* arena, const ArenaFile* mapped, std::size_t its_file, std::size_t its_slot,
+        std::size_t units)
+      : ArenaChunk(mapped->CopyOf(its_slot), units * kArenaUnitBytes),
+        file(its_file),
+        slot(its_slot),
+        arena_(arena),
+        mapped_(mapped) {}
   ~Chunk() override { arena_->ReleaseChunk(*this); }
 
   void Begin(ArenaChunkHeader header) override {
     header.generation = arena_->generation_;
     header.chunk_bytes = static_cast<uint32_t>(capacity());
-    StoreHeader(header, arena_->log_id_);
+    StartChain(StoreArenaChunkHeader(bytes(), header, arena_->log_id_));
+    has_header_ = mapped_->StoreHeader(slot);
+  }
+  bool Publish(std::size_t end) override {
+    EVENTLOG_ASSERT(end <= capacity());
+    return has_header_ &&
+           mapped_->Publish(slot, std::exchange(published_, end), end, PublishedWord(end, chain()));
   }
 
   const std::size_t file;
@@ -82,7 +70,17 @@ class Arena::Chunk final : public ArenaChunk {
 
  private:
   Arena* const arena_;
+  const ArenaFile* const mapped_;
+  bool has_header_ = false;
+  std::size_t published_ = 0;
 };
+
+Arena::Arena(FileSystem* file_system, std::string log_directory, bool accept_sigbus)
+    : file_system_(file_system),
+      log_directory_(std::move(log_directory)),
+      accept_sigbus_(accept_sigbus) {}
+
+Arena::~Arena() = default;
 
 void Arena::Start(const Uuid& log_id, uint64_t generation) {
   MutexLock lock(&mutex_);
@@ -119,12 +117,11 @@ std::unique_ptr<Arena::Chunk> Arena::TakeUnits(std::size_t units) {
       MappedFile& file = files_[number];
       const std::size_t slot = remainder ? FindRemainder(file.free) : FindFree(file.free, units);
       if (slot == kArenaSlots) continue;
-      auto chunk = std::make_unique<Chunk>(this, file.bytes.data(), number, slot, units);
       const uint64_t taken = ((uint64_t{1} << units) - 1) << slot;
-      EraseUnits(&file, taken);
+      if (!EraseUnits(&file, taken).ok()) continue;
       file.free &= ~taken;
       CountTaken(static_cast<std::ptrdiff_t>(units));
-      return chunk;
+      return std::make_unique<Chunk>(this, file.file.get(), number, slot, units);
     }
   }
   return nullptr;
@@ -156,22 +153,17 @@ std::string Arena::WhyOff() const {
   return why_off_;
 }
 
-void Arena::EraseUnits(MappedFile* file, uint64_t units) {
-  units &= file->stale;
-  file->stale &= ~units;
-  // Erase in ascending order. A chunk's header is in the slot of its first unit, so the chunk is
-  // unpublished before any of its bytes change.
-  for (; units != 0; units &= units - 1) {
-    const auto unit = static_cast<std::size_t>(std::countr_zero(units));
-    char* const slot = file->bytes.data() + unit * kArenaSlotBytes;
-    auto* const published = reinterpret_cast<std::atomic<uint64_t>*>(slot + kPublishedAt);
-    if (published->load(std::memory_order_relaxed) != 0) published->store(0);
-    std::atomic_signal_fence(std::memory_order_seq_cst);  // prevent compiler reordering
-    if (ZeroBytes(
-            file->bytes.subspan(kArenaTableBytes + unit * kArenaUnitBytes, kArenaUnitBytes))) {
-      file->has_unsynced_zeros = true;
-    }
+// Erases in ascending order. A chunk's header is in the slot of its first unit, so the chunk is
+// unpublished before any of its bytes change.
+absl::Status Arena::EraseUnits(MappedFile* file, uint64_t units) {
+  for (units &= file->stale; units != 0; units &= units - 1) {
+    const int unit = std::countr_zero(units);
+    const absl::StatusOr<bool> has_written = file->file->Erase(static_cast<std::size_t>(unit));
+    if (has_written.value_or(true)) file->has_unsynced_zeros = true;
+    EVENTLOG_RETURN_IF_ERROR(has_written);
+    file->stale &= ~(uint64_t{1} << unit);
   }
+  return absl::OkStatus();
 }
 
 absl::Status Arena::MarkStale() {
@@ -200,10 +192,10 @@ absl::Status Arena::EraseUnmappedFiles() {
   return absl::OkStatus();
 }
 
-bool Arena::EraseFreeUnits() {
+absl::StatusOr<bool> Arena::EraseFreeUnits() {
   bool is_in_use = false;
   for (MappedFile& file : files_) {
-    EraseUnits(&file, file.free);
+    EVENTLOG_RETURN_IF_ERROR(EraseUnits(&file, file.free));
     is_in_use = is_in_use || file.stale != 0;
   }
   return is_in_use;
@@ -213,7 +205,8 @@ absl::Status Arena::EraseStale() {
   for (;;) {
     {
       MutexLock lock(&mutex_);
-      if (!EraseFreeUnits()) break;
+      EVENTLOG_ASSIGN_OR_RETURN(const bool is_in_use, EraseFreeUnits());
+      if (!is_in_use) break;
     }
     // Chunks marked for erasure are older than all others, so spill the oldest chunk's user.
     if (const auto user = LongestUser(); user != nullptr) {
@@ -228,14 +221,14 @@ absl::Status Arena::EraseStale() {
 // appends can continue.
 absl::Status Arena::SyncErased() {
   for (std::size_t number = 0;; ++number) {
-    File* file = nullptr;
+    const ArenaFile* file = nullptr;
     {
       MutexLock lock(&mutex_);
       if (number >= files_.size()) return absl::OkStatus();
       if (!files_[number].has_unsynced_zeros) continue;
       file = files_[number].file.get();
     }
-    EVENTLOG_RETURN_IF_ERROR(file->SyncData());
+    EVENTLOG_RETURN_IF_ERROR(file->Sync());
     MutexLock lock(&mutex_);
     files_[number].has_unsynced_zeros = false;
   }
@@ -253,11 +246,11 @@ bool Arena::Grow() {
     }
     return false;
   }
-  files_.push_back(*std::move(mapped));
+  files_.push_back({*std::move(mapped)});
   return true;
 }
 
-absl::StatusOr<Arena::MappedFile> Arena::Map(uint64_t number) const {
+absl::StatusOr<std::unique_ptr<ArenaFile>> Arena::Map(uint64_t number) const {
   const absl::Status made = file_system_->CreateDirectory(ArenaDirectory(log_directory_));
   if (!made.ok() && !absl::IsAlreadyExists(made)) return made;
   const std::string path = ArenaPath(log_directory_, number);
@@ -266,10 +259,9 @@ absl::StatusOr<Arena::MappedFile> Arena::Map(uint64_t number) const {
     file = file_system_->OpenFile(path, FileSystem::Open::kCreateNew);
   }
   EVENTLOG_RETURN_IF_ERROR(file);
-  auto bytes = MapWhole(file->get());
-  if (bytes.ok()) return MappedFile{*std::move(file), *bytes};
-  RemoveIfExists(file_system_, path).IgnoreError();  // do not leave an unusable file
-  return bytes.status();
+  auto mapped = ArenaFile::Map(*std::move(file), accept_sigbus_);
+  if (!mapped.ok()) RemoveIfExists(file_system_, path).IgnoreError();  // it is unusable
+  return mapped;
 }
 
 }  // namespace eventlog::inline v1::internal

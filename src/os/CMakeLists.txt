@@ -26,13 +26,13 @@ if(APPLE)
 endif()
 if(CMAKE_SYSTEM_NAME STREQUAL "Linux")
   list(APPEND sources linux/cpus.cc linux/event_fd.cc linux/futex.cc linux/poller.cc
-    linux/socket_calls.cc linux/system_random.cc)
+    linux/socket_calls.cc linux/staging_memory.cc linux/system_random.cc)
   list(APPEND cold_sources linux/boot_id.cc linux/file_calls.cc linux/file_watch.cc
     linux/liveness_mark.cc linux/memory_calls.cc linux/network_file_system.cc)
   eventlog_optional_sources(linux/child_process.cc)
 else()
   list(APPEND sources fallback/boot_id.cc fallback/cpus.cc fallback/file_watch.cc
-    fallback/liveness_mark.cc fallback/poller.cc)
+    fallback/liveness_mark.cc fallback/poller.cc fallback/staging_memory.cc)
 endif()
 
 target_sources(eventlog PRIVATE ${sources})

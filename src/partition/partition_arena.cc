@@ -5,11 +5,9 @@
 // When no chunk is free, the partition that has held a chunk the longest writes its records to its
 // segment, which frees that chunk. These appends bypass the arena, and become bulk writes or are
 // journaled without an fsync:
-// - appends larger than 16 KiB or batch_bytes, and appends to a partition whose earlier records are
+// - appends that do not fit into a chunk, and appends to a partition whose earlier records are
 //   still waiting to be journaled;
-// - all appends, unless the file system is ext4, tmpfs, or XFS with reflinks disabled. Elsewhere, a
-//   file may share its blocks with a copy. Writing to mapped memory may then need new disk space,
-//   and a full disk would kill the process.
+// - appends that the arena cannot store, because it is off or the disk is full.
 #include <algorithm>
 #include <utility>
 
@@ -30,9 +28,11 @@ std::size_t ChunkCapacity(const PartitionConfig& config) {
 }
 
 bool Partition::MayAppendVisible(std::size_t bytes) const {
-  return config_.acknowledgement == Acknowledgement::kProcess && !environment_.arena->is_off() &&
-         bytes <= Arena::kSmallChunkBytes && static_cast<int64_t>(bytes) <= config_.batch_bytes &&
-         atomic_.hold == Hold::kNone && ends_.high_watermark() == ends_.log_end() &&
+  const Arena& arena = *environment_.arena;
+  return config_.acknowledgement == Acknowledgement::kProcess && !arena.is_off() &&
+         bytes <= ChunkCapacity(config_) &&
+         (bytes <= Arena::kSmallChunkBytes || !arena.is_scarce()) && atomic_.hold == Hold::kNone &&
+         ends_.high_watermark() == ends_.log_end() &&
          !bulk_.in_flight.load(std::memory_order_relaxed);
 }
 
@@ -72,7 +72,7 @@ absl::StatusOr<Partition::ChunkSearch> Partition::PrepareChunk() {
   if (!status.ok() && !IsRefusal(status)) return status;
   std::unique_ptr<ArenaChunk> chunk = environment_.arena->Take(weak_from_this());
   if (chunk == nullptr) return ChunkSearch::kNoneFree;
-  status = ReserveForChunk();
+  status = ReserveForChunk(chunk->capacity());
   if (IsRefusal(status)) return ChunkSearch::kNoSpace;
   EVENTLOG_RETURN_IF_ERROR(status);
   MutexLock lock(&mutex_);
@@ -92,7 +92,7 @@ absl::Status Partition::WriteBeforeChunk() {
 }
 
 // Reserves space in one segment for everything in the tail and one more chunk.
-absl::Status Partition::ReserveForChunk() {
+absl::Status Partition::ReserveForChunk(std::size_t chunk_bytes) {
   int64_t bytes = static_cast<int64_t>(kBatchHeaderBytes);
   int64_t base_offset = 0;
   int64_t append_ms = environment_.time->NowMs();
@@ -100,7 +100,7 @@ absl::Status Partition::ReserveForChunk() {
   {
     MutexLock lock(&mutex_);
     config = config_;
-    bytes += tail_.bytes() + static_cast<int64_t>(ChunkCapacity(config));
+    bytes += tail_.bytes() + static_cast<int64_t>(std::min(ChunkCapacity(config), chunk_bytes));
     base_offset = tail_.empty() ? ends_.log_end() : tail_.oldest().base_offset();
     if (!tail_.empty()) append_ms = tail_.oldest().append_ms();
   }

@@ -24,6 +24,12 @@ std::vector<ReceiptPart> ReceiptPage::Read() const {
 // records. The fence prevents the compiler from reordering these stores.
 void Receipt::Note(const ReceiptPart& part) {
   MutexLock lock(&mutex_);
+  if (!parts_.empty() && parts_.back().records == 0 && parts_.back().topic_id == part.topic_id &&
+      parts_.back().partition == part.partition) {  // a retry takes the room of the revoked part
+    parts_.pop_back();
+    page_.count().store(static_cast<uint32_t>(parts_.size()));
+    std::atomic_signal_fence(std::memory_order_seq_cst);
+  }
   EVENTLOG_ASSERT(parts_.size() < page_.room());
   *page_.part(parts_.size()) = part;
   parts_.push_back(part);

@@ -34,6 +34,9 @@ class ForwardingFile : public File {
     return inner_->MapShared(bytes);
   }
 
+ protected:
+  File* inner() const { return inner_.get(); }
+
  private:
   const std::unique_ptr<File> inner_;
 };

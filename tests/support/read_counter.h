@@ -47,6 +47,9 @@ class ReadCounter final : public ForwardingFiles {
       counter_->bytes_ += static_cast<int64_t>(read.value_or(0));
       return read;
     }
+    std::shared_ptr<char> MapUnsafe(int64_t bytes, Access access) override {
+      return inner()->MapUnsafe(bytes, access);
+    }
 
    private:
     ReadCounter* const counter_;

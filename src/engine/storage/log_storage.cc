@@ -63,7 +63,7 @@ void LogStorage::Open(std::unique_ptr<FileSystem> own_file_system) {
       });
     });
   }
-  arena_ = std::make_unique<Arena>(monitored, options.directory);
+  arena_ = std::make_unique<Arena>(monitored, options.directory, options.tuning.accept_sigbus);
   catalog_ =
       std::make_unique<TopicCatalog>(options.memory ? nullptr : monitored, options.directory);
 }

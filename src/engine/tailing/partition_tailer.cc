@@ -245,7 +245,8 @@ absl::Status PartitionTailer::Publish(const absl::Status& refreshed, Followed* f
       .log_start_offset = stored.log_start_offset(),
       .end_offset = std::max(stored.end_offset(), stored.sealed().rewritten_end_offset())};
   for (const auto& extent : extents) {
-    written.segments.push_back({extent.name, extent.end_offset, extent.end_position});
+    written.segments.push_back({extent.name, extent.end_offset, extent.end_position,
+                                extent.name.base_offset < stored.sealed().checkpointed_segment()});
   }
   written.transactions = stored.sealed().transactions();
   if (generation != followed->generation) {

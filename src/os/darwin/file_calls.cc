@@ -89,6 +89,10 @@ absl::StatusOr<absl::Span<char>> MapFile(int /*fd*/, std::size_t /*bytes*/,
                                   ": cannot map the file safely, because APFS copies on write");
 }
 
+char* MapFileUnsafely(int /*fd*/, std::size_t /*bytes*/, File::Access /*access*/) {
+  return nullptr;
+}
+
 int RemoveEntry(int directory_fd, const char* path) {
   if (unlinkat(directory_fd, path, 0) == 0) return 0;
   if (errno != EPERM) return -1;  // EPERM is also the error for a directory

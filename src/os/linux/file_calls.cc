@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <sys/utsname.h>
@@ -54,6 +55,32 @@ absl::Status CheckSafeToMap(int fd, const std::string& path) {
       fmt::format("{}: cannot map the file safely, because it is not on ext4, XFS or tmpfs, but on "
                   "a file system of type {:#x}",
                   path, static_cast<unsigned long>(system.f_type)));
+}
+
+// Whether the file is on one of the file systems on which mappings are tested.
+bool IsKnownFileSystem(int fd) {
+  constexpr uint32_t kKnown[] = {EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC, TMPFS_MAGIC, BTRFS_SUPER_MAGIC,
+                                 OVERLAYFS_SUPER_MAGIC};
+  struct statfs system;
+  return fstatfs(fd, &system) == 0 &&
+         std::ranges::count(kKnown, static_cast<uint32_t>(system.f_type)) > 0;
+}
+
+// Whether large mappings cannot make the application's allocations fail.
+bool HasAmpleAddressSpace() {
+  rlimit limit;
+  return sizeof(void*) == 8 && getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur == RLIM_INFINITY;
+}
+
+// Returns a shared mapping that a forked child does not inherit, or null with errno set.
+char* MapWithoutFork(int fd, std::size_t bytes, int protection) {
+  void* const at = mmap(nullptr, bytes, protection, MAP_SHARED, fd, 0);
+  if (at == MAP_FAILED) return nullptr;
+  if (madvise(at, bytes, MADV_DONTFORK) == 0) return static_cast<char*>(at);
+  const int error = errno;
+  munmap(at, bytes);
+  errno = error;
+  return nullptr;
 }
 
 }  // namespace
@@ -117,15 +144,18 @@ int DropFileCache(int fd) {
 
 absl::StatusOr<absl::Span<char>> MapFile(int fd, std::size_t bytes, const std::string& path) {
   EVENTLOG_RETURN_IF_ERROR(CheckSafeToMap(fd, path));
-  void* const at = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-  if (at == MAP_FAILED) {
-    if (errno != ENODEV) return PathError(errno, "map", path);
-    return absl::UnimplementedError(fmt::format("{}: the file system does not support mmap", path));
-  }
-  if (madvise(at, bytes, MADV_DONTFORK) == 0) return absl::MakeSpan(static_cast<char*>(at), bytes);
-  const int error = errno;
-  munmap(at, bytes);
-  return PathError(error, "map", path);
+  char* const at = MapWithoutFork(fd, bytes, PROT_READ | PROT_WRITE);
+  if (at != nullptr) return absl::MakeSpan(at, bytes);
+  if (errno != ENODEV) return PathError(errno, "map", path);
+  return absl::UnimplementedError(fmt::format("{}: the file system does not support mmap", path));
+}
+
+char* MapFileUnsafely(int fd, std::size_t bytes, File::Access access) {
+  if (!IsKnownFileSystem(fd)) return nullptr;
+  if (access == File::Access::kWrite) return MapWithoutFork(fd, bytes, PROT_READ | PROT_WRITE);
+  char* const at = HasAmpleAddressSpace() ? MapWithoutFork(fd, bytes, PROT_READ) : nullptr;
+  if (at != nullptr) madvise(at, bytes, MADV_RANDOM);  // a cold read then loads only its page
+  return at;
 }
 
 int RemoveEntry(int directory_fd, const char* path) {

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "eventlog/file_system.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -27,6 +28,8 @@ int ReserveSpace(int fd, int64_t offset, int64_t bytes, bool* may_share_blocks);
 int DropFileCache(int fd);
 // Implements File::MapShared. Release the result with munmap(2). `path` is for error messages.
 absl::StatusOr<absl::Span<char>> MapFile(int fd, std::size_t bytes, const std::string& path);
+// Implements File::MapUnsafe. Release the result with munmap(2), unless it is null.
+char* MapFileUnsafely(int fd, std::size_t bytes, File::Access access);
 
 // Removes a file or an empty directory.
 int RemoveEntry(int directory_fd, const char* path);

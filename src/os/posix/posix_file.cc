@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/fork_guard.h"
 #include "base/process.h"
 #include "io/zeros.h"
 #include "os/posix/file_calls.h"
@@ -126,6 +127,16 @@ absl::StatusOr<absl::Span<char>> PosixFile::MapShared(int64_t bytes) {
   if (!std::in_range<std::size_t>(bytes)) return PathError(ENOMEM, "map", path_);
   EVENTLOG_ASSIGN_OR_RETURN(mapping_, MapFile(fd_.get(), static_cast<std::size_t>(bytes), path_));
   return mapping_;
+}
+
+std::shared_ptr<char> PosixFile::MapUnsafe(int64_t bytes, Access access) {
+  if (!std::in_range<std::size_t>(bytes)) return nullptr;
+  const auto size = static_cast<std::size_t>(bytes);
+  char* const mapping = MapFileUnsafely(fd_.get(), size, access);
+  if (mapping == nullptr) return nullptr;
+  return {mapping, [size, process = ForkGuard()](char* at) {
+            if (!process.Forked()) munmap(at, size);  // mappings are not inherited
+          }};
 }
 
 absl::Status PosixFile::Error(std::string_view call) const { return PathError(errno, call, path_); }

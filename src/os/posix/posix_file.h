@@ -7,6 +7,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -35,6 +36,7 @@ class PosixFile final : public File {
   absl::StatusOr<int64_t> Size() override;
   absl::Status DropCache() override;
   absl::StatusOr<absl::Span<char>> MapShared(int64_t bytes) override;
+  std::shared_ptr<char> MapUnsafe(int64_t bytes, Access access) override;
 
  private:
   absl::Status Error(std::string_view call) const;

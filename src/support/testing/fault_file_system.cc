@@ -15,10 +15,10 @@ namespace eventlog::inline v1 {
 namespace {
 
 constexpr std::string_view kCalls[] = {
-    "OpenFile", "CreateDirectory", "List",          "Rename", "Link",
-    "Remove",   "SyncDirectory",   "LockDirectory", "ReadAt", "WriteAt",
-    "Allocate", "Truncate",        "SyncData",      "Size",   "DropCache",
-    "MapShared"};
+    "OpenFile",  "CreateDirectory", "List",          "Rename", "Link",
+    "Remove",    "SyncDirectory",   "LockDirectory", "ReadAt", "WriteAt",
+    "Allocate",  "Truncate",        "SyncData",      "Size",   "DropCache",
+    "MapShared", "MapUnsafe"};
 
 std::size_t IndexOf(std::string_view call) {
   std::size_t index = 0;
@@ -112,6 +112,11 @@ class FaultFileSystem::FaultFile final : public File {
   absl::StatusOr<absl::Span<char>> MapShared(int64_t bytes) override {
     EVENTLOG_RETURN_IF_ERROR(state_->Before("MapShared", path_));
     return inner_->MapShared(bytes);
+  }
+  // A mapping for reading would let reads escape the faults of "ReadAt".
+  std::shared_ptr<char> MapUnsafe(int64_t bytes, Access access) override {
+    const bool forwards = access == Access::kWrite && state_->Before("MapUnsafe", path_).ok();
+    return forwards ? inner_->MapUnsafe(bytes, access) : nullptr;
   }
 
  private:

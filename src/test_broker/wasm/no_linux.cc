@@ -20,6 +20,7 @@
 #include "io/absolute_path.h"
 #include "io/directory_lock.h"
 #include "io/free_descriptors.h"
+#include "io/owned_descriptor.h"
 #include "io/posix_file_system.h"
 
 namespace eventlog::inline v1 {
@@ -77,6 +78,8 @@ absl::Status Thread::Start(ThreadName /*name*/, std::function<void()> /*run*/) {
   return absl::ResourceExhaustedError("threads are not supported in WebAssembly");
 }
 void Thread::Join() {}
+
+OwnedDescriptor::~OwnedDescriptor() = default;  // none is ever created
 
 absl::Status Engine::OpenToRead() { return NoFiles(); }
 

@@ -48,7 +48,7 @@ struct ArenaFixture {
       const std::size_t begin = end;
       end = Encode(chunk.get(), end, values[i], static_cast<int32_t>(i));
       chunk->Add({chunk->bytes() + begin, end - begin});
-      chunk->Publish(end);
+      EVENTLOG_ASSERT(chunk->Publish(end));
     }
     return chunk;
   }

@@ -26,7 +26,8 @@ TEST_CASE("ReadArena reports a chunk with corrupt records by file and slot", "[j
   ArenaFixture fixture;
   const auto good = fixture.Publish(7, {"a"});
   const auto bad = fixture.Publish(30, {"b"});
-  bad->bytes()[6] ^= 1;  // its value
+  constexpr int64_t kValueAt = internal::kArenaTableBytes + 4 * internal::kArenaUnitBytes + 6;
+  Overwrite(internal::ArenaPath(fixture.directory.path(), 0), kValueAt, "c");
   const auto contents = fixture.Read();
   REQUIRE(contents.frames.size() == 1);
   CHECK(contents.frames[0].first_offset == 7);

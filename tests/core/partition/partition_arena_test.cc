@@ -13,7 +13,7 @@ namespace {
 using internal::Acknowledgement;
 using internal::Partition;
 
-constexpr std::size_t kTooLargeForAChunk = 20'000;
+constexpr std::size_t kTooLargeForAChunk = 70'000;
 
 struct MappedFixture : PartitionFixture {
   MappedFixture() {
