@@ -4,6 +4,7 @@
 
 #include "eventlog/errors.h"
 #include "eventlog/status_macros.h"
+#include "format/skipped_offsets.h"
 
 namespace eventlog::inline v1::inspect {
 
@@ -27,8 +28,17 @@ absl::StatusOr<std::optional<int64_t>> LogEnds::Lag(const TopicPartitionOffset& 
   EVENTLOG_ASSIGN_OR_RETURN(const std::optional<int64_t> end,
                             Find({committed.topic, committed.partition}));
   if (!end.has_value()) return end;
+  const auto batch_end = [&](int64_t offset) {
+    const auto topic = log_->FindTopic(committed.topic);
+    if (!topic.ok()) return offset;
+    auto opened = log_->OpenPartition(**topic, committed.partition);
+    if (!opened.ok()) return offset;
+    const auto batch = opened->Read(offset);
+    return batch.ok() ? batch->next_offset : offset;
+  };
+  const int64_t skipped = internal::CountSkippedOffsets(committed.offset, *end, batch_end);
   // Clamp the lag to 0. An offset commit may reach a segment earlier than the consumed records do.
-  return std::optional(std::max<int64_t>(0, *end - committed.offset));
+  return std::optional(std::max<int64_t>(0, *end - committed.offset - skipped));
 }
 
 }  // namespace eventlog::inline v1::inspect

@@ -15,6 +15,7 @@
 #include "format/runner_notes.h"
 #include "group/holds.h"
 #include "partition/append_wait.h"
+#include "partition/restore_gap.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -282,6 +283,8 @@ absl::StatusOr<GroupDescription> GroupOffsets::Describe(std::string_view group) 
     if (lag > 0) {  // for a share group, exclude the finished records
       lag = shares()->CountUnfinished({description.name, (*topic)->id(), committed.partition},
                                       committed.offset, committed.offset + lag);
+      Partition* const partition = (*topic)->partition(committed.partition).get();
+      lag -= CountRestoreGaps(partition, committed.offset, committed.offset + lag);
     }
     description.partitions.push_back({std::move(committed), lag});
   }

@@ -16,6 +16,7 @@
 #include "format/runner_notes.h"
 #include "group/holds.h"
 #include "io/directory_lock.h"
+#include "partition/restore_gap.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -144,8 +145,11 @@ int64_t LagOfRunner(Engine* engine, const std::string& group, const std::set<std
   for (const auto& [name, offset] : next) {
     const auto topic = engine->topics().Find(name.topic);
     if (!topic.ok() || !(*topic)->FindPartition(name.partition).ok()) continue;
-    const Watermarks ends = (*topic)->partition(name.partition)->watermarks();
-    lag += std::max<int64_t>(ends.high_watermark - std::max(offset, ends.log_start_offset), 0);
+    Partition* const partition = (*topic)->partition(name.partition).get();
+    const Watermarks ends = partition->watermarks();
+    const int64_t begin = std::max(offset, ends.log_start_offset);
+    lag += std::max<int64_t>(ends.high_watermark - begin, 0) -
+           CountRestoreGaps(partition, begin, ends.high_watermark);
   }
   return lag;
 }

@@ -1,5 +1,7 @@
 // A restore never reuses positions.
 #include "components/event_store/stores.h"
+#include "eventlog/health.h"
+#include "eventlog/projection.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -60,6 +62,28 @@ TEST_CASE("after a restore, lost positions are errors, and each copy has its own
     CheckRestored(restored);
   }
   CHECK(heads[0] != heads[1]);
+}
+
+TEST_CASE("the positions that restores have skipped are not lag", "[not-leader]") {
+  const TempDir root;
+  for (int i = 0; i < 3; ++i) {
+    OpenStore open({.directory = root / std::to_string(i)});
+    if (i == 0) {
+      open.Add("a", "applied");
+      const auto ignore = [](const EventView&, WriteBatch&) { return absl::OkStatus(); };
+      Projection view = Must(Projection::Start(open.store, {.name = "view", .apply = ignore}));
+      Must(view.CatchUp(absl::Minutes(1)));
+    }
+    if (i == 2) open.Erase({.stream = "waiting"});  // rewrites the segments around the gaps
+    const int64_t lag = Must(open.store.ListSubscriptions()).at(0).lag;
+    const RunnerHealth health = Must(DescribeHealth(open.log)).at(0);
+    CHECK(health.lag == lag);
+    CHECK(health.is_stuck == (i == 2));
+    CHECK(Must(open.log.DescribeGroup("view")).partitions.at(0).lag == lag);
+    for (int added = 0; added < 3 * i; ++added) open.Add(added == 1 ? "waiting" : "b", "");
+    Must(open.log.Backup(root / "backup" + std::to_string(i)));
+    Must(Log::Restore(root / "backup" + std::to_string(i), root / std::to_string(i + 1)));
+  }
 }
 
 TEST_CASE("a restored store can be consumed, backed up and restored again", "[not-leader]") {
