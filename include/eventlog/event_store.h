@@ -131,8 +131,9 @@ class EventStore {
   [[nodiscard]] absl::StatusOr<EventSubscription> Subscribe(SubscriptionOptions options) const;
   // Waits until the subscription with this name, in any process, has committed a checkpoint of at
   // least `position`. After RebuildView, or the start of a higher version, it waits for the rebuilt
-  // view. DeadlineExceeded (kTimedOut); ActualOffset is its checkpoint. It waits in real time, even
-  // with a manual clock.
+  // view. After a restore or the start of a projection, it waits until a process has checked the
+  // view, and returns the projection's error if the view is invalid. DeadlineExceeded (kTimedOut);
+  // ActualOffset is its checkpoint. It waits in real time, even with a manual clock.
   [[nodiscard]] absl::Status WaitFor(std::string_view subscription, int64_t position,
                                      absl::Duration timeout) const;
   // Asks the projection with this name to empty its view with its `reset` handler, and to apply all

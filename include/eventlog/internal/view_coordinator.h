@@ -48,6 +48,9 @@ class ViewCoordinator {
   // Checks the definition, and stores it once in the log, unless that is a follower. A standby
   // calls it too, and before the application appends events that only this release needs.
   [[nodiscard]] absl::Status Announce();
+  // Makes EventStore::WaitFor distrust the group's checkpoint until a process has compared it with
+  // the database. Call it at the start of a projection with a database, before acquiring the name.
+  [[nodiscard]] absl::Status RequestCheck();
   // Call it while holding the name, in a transaction that has locked `checkpoint`. Without
   // `stored`, the log keeps the claim.
   [[nodiscard]] absl::StatusOr<ViewPlan> Plan(int64_t checkpoint,

@@ -34,6 +34,7 @@ void BindViewCoordinator(nb::module_& module) {
           nb::keep_alive<1, 2>())
       .def("check_name", [](ViewCoordinator& self) { Run([&] { return self.CheckName(); }); })
       .def("announce", [](ViewCoordinator& self) { Run([&] { return self.Announce(); }); })
+      .def("request_check", [](ViewCoordinator& self) { Run([&] { return self.RequestCheck(); }); })
       .def("plan", PlanView, nb::arg().none(), nb::arg(), nb::arg(), nb::arg(), nb::arg())
       .def("finish", [](ViewCoordinator& self) { Run([&] { return self.Finish(); }); })
       .def("admit", [](ViewCoordinator& self, int64_t from, int64_t to) {

@@ -67,6 +67,7 @@ class ProjectionRunner final : private internal::Supervised {
     if (!options_.name.empty()) {
       EVENTLOG_RETURN_IF_ERROR(coordinator_.CheckName());
       if (options_.standby) EVENTLOG_RETURN_IF_ERROR(coordinator_.Announce());
+      if (options_.database != nullptr) EVENTLOG_RETURN_IF_ERROR(coordinator_.RequestCheck());
     }
     internal::StepResult ignored;
     const absl::Status joined = Join(&ignored);

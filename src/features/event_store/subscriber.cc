@@ -9,6 +9,7 @@
 #include "event_store/validation.h"
 #include "event_store/view_releases.h"
 #include "eventlog/interruptible.h"
+#include "eventlog/lineage.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::event_store_internal {
@@ -16,6 +17,22 @@ namespace {
 
 constexpr absl::Duration kShortestPause = absl::Microseconds(50);
 constexpr absl::Duration kLongestPause = absl::Milliseconds(20);
+
+// Whether the group's checkpoint may differ from that of the view's database. A restore brings back
+// only the former.
+bool AwaitsCheck(const ViewReleases& releases, const StoreView& view, int64_t committed) {
+  const bool is_restored = !view.gaps.empty() && committed < view.gaps.back().marker;
+  return releases.check.has_value() || (is_restored && !releases.started.empty());
+}
+
+// Returns the error of an invalid view, unless its remedy has been requested.
+absl::Status CheckViewIsValid(Store* store, std::string_view name) {
+  // An adoption ends after it has deleted the error, so the order of the reads matters.
+  EVENTLOG_ASSIGN_OR_RETURN(const bool is_adopting, IsAdopting(store->log(), name));
+  EVENTLOG_ASSIGN_OR_RETURN(const ViewReleases releases, ViewReleases::Load(store, name));
+  if (is_adopting || releases.AwaitsRebuild()) return absl::OkStatus();
+  return releases.check.value_or(absl::OkStatus());
+}
 
 }  // namespace
 
@@ -42,13 +59,16 @@ absl::Status AwaitCheckpoint(Store* store, std::string_view name, int64_t positi
     EVENTLOG_ASSIGN_OR_RETURN(const ViewReleases releases, ViewReleases::Load(store, name));
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t committed, CommittedCheckpoint(store, name));
     const int64_t checkpoint = releases.AwaitsRebuild() ? kStartPosition : committed;
-    if (checkpoint >= position && !releases.AwaitsRebuild()) return absl::OkStatus();
+    const bool is_trusted = !releases.AwaitsRebuild() && !AwaitsCheck(releases, view, committed);
+    if (checkpoint >= position && is_trusted) return absl::OkStatus();
+    if (releases.check.has_value()) EVENTLOG_RETURN_IF_ERROR(CheckViewIsValid(store, name));
     EVENTLOG_RETURN_IF_ERROR(store->topic().EndOffset());  // fails if the store was deleted
     if (waited >= timeout || internal::IsInterrupted()) {
       const std::string message = fmt::format(
           "subscription {} has not reached position {} of {}: {}", Quoted(name), position,
           store->name(),
           releases.AwaitsRebuild() ? "it is waiting for a process to rebuild it"
+          : checkpoint >= position ? "it is waiting for a process to check its view"
           : checkpoint < 0 ? "it has committed nothing; check its name, and that it calls Commit"
                            : fmt::format("its checkpoint is {}", checkpoint));
       return internal::WithActualOffset(internal::MakeError(ErrorReason::kTimedOut, message),

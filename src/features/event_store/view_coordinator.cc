@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/text.h"
 #include "event_store/store_identity.h"
 #include "event_store/subscriber.h"
 #include "event_store/validation.h"
@@ -34,13 +35,14 @@ absl::StatusOr<BuiltView> DecodeClaim(const ViewClaim& claim) {
   }
   return internal::MakeError(ErrorReason::kNewerFormat,
                              "cannot decode the view's claim, which a newer version of eventlog "
-                             "may have written; upgrade, or rebuild the view");
+                             "may have written; upgrade, or run `eventlog events rebuild`");
 }
 
 std::set<std::string> KeysOf(const ViewReleases& releases) {
   std::set<std::string> keys;
   for (const Release& release : releases.started) keys.insert(release.NoteKey());
   if (releases.requested_version.has_value()) keys.insert(kRebuildNote);
+  if (releases.check.has_value()) keys.insert(kCheckNote);
   return keys;
 }
 
@@ -78,6 +80,29 @@ class ViewCoordinator::Planner {
     return ReasonOf(stored) == ErrorReason::kNotLeader ? absl::OkStatus() : stored;
   }
 
+  absl::Status RequestCheck() {
+    if (!has_notes_) return absl::OkStatus();
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t committed, CommittedCheckpoint(store_.get(), name_));
+    EVENTLOG_ASSIGN_OR_RETURN(const auto releases, ViewReleases::Load(store_.get(), name_));
+    if (committed == kStartPosition && !releases.check.has_value()) return absl::OkStatus();
+    // The process that has the name has requested its own check.
+    const auto group = store_->log().DescribeGroup(name_);
+    if (group.ok() && !group->members.empty()) return absl::OkStatus();
+    const absl::Status stored = Change({{kCheckNote, internal::ViewNote()}});
+    const ErrorReason reason = ReasonOf(stored);
+    const bool may_start = reason == ErrorReason::kNotLeader || reason == ErrorReason::kDiskFull;
+    return may_start ? absl::OkStatus() : stored;
+  }
+
+  // Tells the processes that wait for the view if it is invalid. After a failed write, the caller's
+  // retry repeats it.
+  void ShareRefusal(const absl::Status& error) {
+    const std::optional<internal::ViewNote> note = ViewReleases::InvalidViewNote(error);
+    if (!has_notes_ || !note.has_value()) return;
+    if (releases_.check.has_value() && releases_.check->message() == error.message()) return;
+    Change({{kCheckNote, note}}).IgnoreError();
+  }
+
   absl::StatusOr<ViewPlan> Plan(int64_t checkpoint, const std::optional<StoredView>& stored) {
     EVENTLOG_RETURN_IF_ERROR(Load());
     if (const int64_t wanted = releases_.WantedVersion(); wanted > own_.version) {
@@ -95,8 +120,7 @@ class ViewCoordinator::Planner {
           resumed, view.has_checkpoint ? Continue(checkpoint, view) : WithoutCheckpoint(view));
     }
     checkpoint = resumed.value_or(kStartPosition);
-    EVENTLOG_ASSIGN_OR_RETURN(const StoreView events, store_->View());
-    EVENTLOG_RETURN_IF_ERROR(events.CheckPosition("the checkpoint", checkpoint));
+    EVENTLOG_RETURN_IF_ERROR(CheckHistory(checkpoint));
     const bool was_deleted = !view.has_checkpoint && !view.claim.owner.empty();
     EVENTLOG_RETURN_IF_ERROR(
         ChooseGuarded(checkpoint, is_requested || was_deleted || is_adopting_));
@@ -110,6 +134,7 @@ class ViewCoordinator::Planner {
     internal::ViewNoteChanges changes;
     for (const std::string& key : obsolete_) changes[key] = std::nullopt;
     if (releases_.requested_version.has_value()) changes[kRebuildNote] = std::nullopt;
+    if (releases_.check.has_value()) changes[kCheckNote] = std::nullopt;
     known_keys_ = KeysOf(releases_);
     for (const auto& change : changes) known_keys_.erase(change.first);
     if (releases_.claim != claim_) {
@@ -192,9 +217,18 @@ class ViewCoordinator::Planner {
   Resumption UnlessRestored(absl::Status refusal, int64_t checkpoint) const {
     const bool is_restored = releases_.claim == OwnClaim();
     if (!is_restored || !own_.can_reset) return refusal;
-    EVENTLOG_ASSIGN_OR_RETURN(const StoreView events, store_->View());
-    EVENTLOG_RETURN_IF_ERROR(events.CheckPosition("the checkpoint", checkpoint));
+    EVENTLOG_RETURN_IF_ERROR(CheckHistory(checkpoint));
     return std::nullopt;
+  }
+
+  // Fails if the view contains events that the store lacks.
+  absl::Status CheckHistory(int64_t checkpoint) const {
+    EVENTLOG_ASSIGN_OR_RETURN(const StoreView events, store_->View());
+    const absl::Status status = events.CheckPosition("the checkpoint", checkpoint);
+    const std::optional<int64_t> actual = ActualOffset(status);
+    if (!actual.has_value()) return status;
+    return internal::WithActualOffset(Refusal(ReasonOf(status), internal::ToStd(status.message())),
+                                      *actual);
   }
 
   ViewClaim OwnClaim() const {
@@ -279,24 +313,28 @@ class ViewCoordinator::Planner {
   }
 
   absl::Status Superseded(int64_t version) const {
-    return Mismatch(
+    return Refusal(
+        ErrorReason::kConfigMismatch,
         fmt::format("this release has version {0}, and another one has started version {1}. If "
-                    "that release was "
-                    "rolled back, rebuild the view with version {0}",
-                    own_.version, version));
+                    "that release was rolled back, rebuild the view with version {0}",
+                    own_.version, version),
+        fmt::format(" --to-version {}", own_.version));
   }
 
   absl::Status Mismatch(std::string_view why) const {
     return Refusal(ErrorReason::kConfigMismatch, why);
   }
 
-  absl::Status Refusal(ErrorReason reason, std::string_view why) const {
+  absl::Status Refusal(ErrorReason reason, std::string_view why,
+                       std::string_view flags = "") const {
+    const std::string remedy =
+        own_.can_reset
+            ? fmt::format("To rebuild it, run `eventlog events rebuild DIR {} {}{}`",
+                          store_->name(), name_, flags)
+            : "To rebuild a view without a reset handler, empty it and delete its checkpoint";
     return internal::MakeError(
-        reason, fmt::format("cannot update the view {} of the event store {}: {}{}", name_,
-                            store_->name(), why,
-                            own_.can_reset ? ""
-                                           : ". To rebuild a view without a reset handler, empty "
-                                             "it and delete its checkpoint"));
+        reason, fmt::format("cannot update the view {} of the event store {}: {}. {}", name_,
+                            store_->name(), why, remedy));
   }
 
   absl::Status Change(const internal::ViewNoteChanges& changes) {
@@ -331,9 +369,13 @@ absl::Status ViewCoordinator::CheckName() const { return planner_->CheckName(); 
 
 absl::Status ViewCoordinator::Announce() { return planner_->Announce(); }
 
+absl::Status ViewCoordinator::RequestCheck() { return planner_->RequestCheck(); }
+
 absl::StatusOr<ViewPlan> ViewCoordinator::Plan(int64_t checkpoint,
                                                const std::optional<StoredView>& stored) {
-  return planner_->Plan(checkpoint, stored);
+  absl::StatusOr<ViewPlan> plan = planner_->Plan(checkpoint, stored);
+  if (!plan.ok()) planner_->ShareRefusal(plan.status());
+  return plan;
 }
 
 absl::Status ViewCoordinator::Finish() { return planner_->Finish(); }

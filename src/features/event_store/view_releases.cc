@@ -4,6 +4,8 @@
 #include <charconv>
 #include <utility>
 
+#include "base/error.h"
+#include "base/text.h"
 #include "event_store/validation.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
@@ -13,6 +15,21 @@ namespace {
 
 constexpr std::string_view kReleaseNotePrefix = "release:";
 constexpr std::string_view kCanReset = "reset";
+constexpr ErrorReason kInvalidViewReasons[] = {
+    ErrorReason::kLogTruncated, ErrorReason::kBeyondHighWatermark, ErrorReason::kWrongLog,
+    ErrorReason::kDurableDataMissing};
+constexpr int64_t kActualOffsetBias = 2;  // a note's number is not negative, and 0 means none
+
+absl::Status DecodeCheckNote(const internal::ViewNote& note) {
+  const std::size_t space = note.text.find(' ');
+  for (const ErrorReason reason : kInvalidViewReasons) {
+    if (note.text.substr(0, space) != ErrorReasonName(reason)) continue;
+    absl::Status error = internal::MakeError(reason, note.text.substr(space + 1));
+    if (note.number == 0) return error;
+    return internal::WithActualOffset(std::move(error), note.number - kActualOffsetBias);
+  }
+  return absl::OkStatus();
+}
 
 }  // namespace
 
@@ -41,6 +58,8 @@ absl::StatusOr<ViewReleases> ViewReleases::Load(Store* store, std::string_view v
   for (const auto& [key, note] : notes) {
     if (key == kRebuildNote) {
       releases.requested_version = note.number;
+    } else if (key == kCheckNote) {
+      releases.check = DecodeCheckNote(note);
     } else if (key == kBuiltNote) {
       const std::size_t space = note.text.find(' ');
       releases.built_version = note.number;
@@ -59,6 +78,14 @@ absl::StatusOr<ViewReleases> ViewReleases::Load(Store* store, std::string_view v
 
 internal::ViewNote ViewReleases::BuiltNote(int64_t version, const ViewClaim& claim) {
   return {version, claim.owner + " " + claim.detail};
+}
+
+std::optional<internal::ViewNote> ViewReleases::InvalidViewNote(const absl::Status& error) {
+  const ErrorReason reason = ReasonOf(error);
+  if (std::ranges::count(kInvalidViewReasons, reason) == 0) return std::nullopt;
+  return internal::ViewNote{
+      ActualOffset(error).value_or(-kActualOffsetBias) + kActualOffsetBias,
+      fmt::format("{} {}", ErrorReasonName(reason), internal::ToStd(error.message()))};
 }
 
 int64_t ViewReleases::WantedVersion() const {

@@ -10,6 +10,10 @@
 //                              carry it out, and `metadata` is empty
 //   built                      The last claim. `offset` is its version, and `metadata` is
 //                              "<owner> <detail>" (docs/format.md, "Views")
+//   check                      The group's checkpoint may not be that of the view's database.
+//                              `metadata` is empty until a process has compared them, and then
+//                              "<reason> <message>" if the view is invalid. `offset` is 0, or the
+//                              error's ActualOffset plus 2
 #pragma once
 
 #include <cstdint>
@@ -27,6 +31,7 @@
 namespace eventlog::inline v1::event_store_internal {
 
 inline constexpr char kBuiltNote[] = "built";
+inline constexpr char kCheckNote[] = "check";
 inline constexpr char kRebuildNote[] = "rebuild";
 
 // A view as one release of the application defines it.
@@ -46,6 +51,8 @@ struct Release {
 struct ViewReleases {
   static absl::StatusOr<ViewReleases> Load(Store* store, std::string_view view);
   static internal::ViewNote BuiltNote(int64_t version, const ViewClaim& claim);
+  // Returns nullopt unless the error means that no release can continue the view.
+  static std::optional<internal::ViewNote> InvalidViewNote(const absl::Status& error);
 
   // The highest version that has started or was requested, or 0.
   int64_t WantedVersion() const;
@@ -58,6 +65,7 @@ struct ViewReleases {
   std::optional<int64_t> requested_version = {};
   int64_t built_version = 1;
   ViewClaim claim = {};
+  std::optional<absl::Status> check = {};  // OK: it is pending. Otherwise why the view is invalid
 };
 
 // A name is a group of the log, so a view would stand by for one of another store.

@@ -5,9 +5,10 @@ The data of each event is an SQL statement, which the view's handler executes.
 
 import json
 import os
+import re
 import subprocess
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, suppress
 from pathlib import Path
 from typing import Any, Protocol
 
@@ -210,6 +211,54 @@ def test_a_view_continues_on_a_restored_log_unless_it_has_lost_events(bank: Bank
     assert bank.rows() == [1, 3]
 
 
+def test_wait_for_does_not_trust_the_log_before_the_database_is_checked(bank: Bank) -> None:
+    head = bank.add(1, 2)
+    bank.run("reset")
+    for table in ("eventlog_checkpoints", "moves"):
+        bank.database.sql(f"DELETE FROM {table}")
+    bank.database.sql("ALTER TABLE moves RENAME TO away")  # so that the check cannot finish
+    with suppress(eventlog.Error), closing(bank.start("reset")):  # C++ does not start
+        pass
+    with pytest.raises(TimeoutError, match="check its view"):
+        bank.store.wait_for("moves", head, 0)
+    bank.database.sql("ALTER TABLE away RENAME TO moves")
+    bank.start("reset")
+    bank.store.wait_for("moves", head, LONG)
+    assert bank.rows() == [1, 2]
+    bank.start("reset")  # a standby does not delay anyone
+    bank.store.wait_for("moves", head, 0)
+
+
+def test_wait_for_fails_while_the_view_is_ahead_of_a_restored_log(bank: Bank, cli: str, tmp_path: Path) -> None:
+    kept = bank.add(1)
+    bank.run("reset")
+    bank.log.backup(tmp_path / "backup")
+    bank.add(2)
+    bank.run("reset")
+    eventlog.restore(tmp_path / "backup", tmp_path / "restored")
+    restored = bank.other("restored")
+    with pytest.raises(TimeoutError, match="check its view"):
+        restored.store.wait_for("moves", kept, 0)
+    restored.start("reset")
+    with raises("LOG_TRUNCATED", "`eventlog events rebuild DIR bank moves`"):
+        restored.store.wait_for("moves", kept, LONG)
+    subprocess.run([cli, "events", "rebuild", restored.directory, "bank", "moves"], check=True)
+    restored.store.wait_for("moves", kept, LONG)
+    assert bank.rows() == [1]
+
+
+def test_the_cli_does_not_count_the_gap_of_a_restore_as_lag(bank: Bank, cli: str, tmp_path: Path) -> None:
+    bank.add(1)
+    bank.run()
+    bank.log.backup(tmp_path / "backup")
+    eventlog.restore(tmp_path / "backup", tmp_path / "restored")
+    restored = bank.other("restored")
+    restored.log.close()
+    for command in (["health", "restored"], ["stats", "restored"], ["group", "describe", "restored", "moves"]):
+        report = subprocess.check_output([cli, *command, "--json"], cwd=tmp_path, text=True)
+        assert set(re.findall(r'"lag": ?(\d+)', report)) == {"0"}
+
+
 @pytest.mark.parametrize("change", ["none", "no ID", "other ID", "renumbered", "outdated"])
 def test_a_view_continues_on_an_import_of_the_events_that_it_has(bank: Bank, cli: str, change: str) -> None:
     bank.add(1, 2)
@@ -285,7 +334,7 @@ def test_a_new_version_takes_over_and_is_only_rolled_back_on_request(bank: Bank)
     restarted.catch_up()
     assert (bank.rows(), old.calls(), restarted.calls(), new.calls()) == ([-1, 1], 1, 0, 4)
     new.close()
-    bank.await_error("CONFIG_MISMATCH", "rebuild the view with version 1")
+    bank.await_error("CONFIG_MISMATCH", "`eventlog events rebuild DIR bank moves --to-version 1`")
     eventually(lambda: bank.log.health()["moves"].state == "stopped")  # although no event is waiting
     bank.add(2)
     assert bank.rows() == [-1, 1]

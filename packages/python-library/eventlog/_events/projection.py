@@ -26,6 +26,7 @@ class Projection(Background):
         coordinator = new_coordinator(store, view)
         coordinator.check_name()
         coordinator.announce()
+        coordinator.request_check()
         self._store = store
         self._checks = checks = Checks()
         super().__init__(store.log, view.name, "view", driver, lambda: ViewUpdater(store, driver, view, checks))
@@ -33,7 +34,7 @@ class Projection(Background):
     def catch_up(self, timeout: Duration | None = None) -> None:
         """Waits until the events that exist now are applied, in whichever process, and after a rebuild that is due.
 
-        Raises `TimeoutError`, or `Error` ("WRONG_LOG").
+        Raises `TimeoutError`, or `Error` ("WRONG_LOG"; in a standby, as `EventStore.wait_for`).
         """
         head = self._store.native.head()
         self._checks.requested = request = self._checks.requested + 1

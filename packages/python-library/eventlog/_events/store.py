@@ -328,7 +328,10 @@ class EventStore:
             Checkpoint(link, self.name, name).drop()
 
     def wait_for(self, name: str, position: int, timeout: Duration | None = None) -> None:
-        """Waits until a subscription or projection, in any process, has reached the position. Raises `TimeoutError`."""
+        """Waits until a subscription or projection, in any process, has reached the position.
+
+        Raises `TimeoutError`, or the `Error` of an invalid view, such as "LOG_TRUNCATED".
+        """
         check_number(position, "position", -1)
         if (work := self._state.log.foreground_work.get(check_name(name, "subscription"))) is not None:
             work()
