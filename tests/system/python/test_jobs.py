@@ -114,9 +114,10 @@ def test_dead_letter_records_the_last_failure_as_its_reason(log: Log, caplog: py
     jobs.run(fail)
     assert dead_reasons(log) == ["OSError: try 2 \\udcff"]
     told = [(record.levelname, record.getMessage()) for record in caplog.records if record.exc_info]
+    [dead] = jobs.jobs("dead")
     assert told == [
-        ("WARNING", "job 0 of jobs has failed, try 1"),
-        ("ERROR", "job 0 of jobs has failed for the last time"),
+        ("WARNING", f"job {dead.id} of jobs has failed, try 1"),
+        ("ERROR", f"job {dead.id} of jobs has failed for the last time"),
     ]
 
 

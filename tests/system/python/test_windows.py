@@ -1,5 +1,6 @@
 """Workers on Windows."""
 
+import re
 import sys
 
 import pytest
@@ -18,7 +19,8 @@ def test_a_crash_names_the_running_job(processes: Processes, crash: str) -> None
         jobs.run()
         """)
     status, output = worker.finish()
-    assert status != 0 and output.count("the process crashed while it was running job 0 of jobs (bad)") == 1
+    assert status != 0
+    assert len(re.findall(r"the process crashed while it was running job \S+ of jobs \(bad\)", output)) == 1
 
 
 def test_ctrl_break_lets_the_running_job_finish(processes: Processes) -> None:

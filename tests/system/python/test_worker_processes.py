@@ -29,7 +29,7 @@ def start(processes: Processes, code: str, timeout: float | None = 0) -> Process
 def has_ended(pid: int) -> bool:
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] == "Z"
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return True
 
 
@@ -37,7 +37,7 @@ def can_be_reaped(pid: int) -> bool:
     """The other threads of a process may outlive its main thread, and it cannot be reaped before them."""
     try:
         return has_ended(pid) and len(os.listdir(f"/proc/{pid}/task")) == 1
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return True
 
 
@@ -65,7 +65,7 @@ def test_a_crash_costs_one_try_of_one_job(directory: Path, processes: Processes)
             "ZeroDivisionError: division by zero",
         ]
     logged = Path(f"{directory}.log").read_text()
-    assert "job 1 of jobs (abort) has failed, try 1" in logged and "in <lambda>" in logged
+    assert " of jobs (abort) has failed, try 1" in logged and "in <lambda>" in logged
 
 
 def test_a_time_limit_kills_the_job_and_its_subprocesses(directory: Path, processes: Processes) -> None:

@@ -2,6 +2,7 @@
 
 import asyncio
 import importlib.util
+import re
 import signal
 import sys
 import threading
@@ -219,7 +220,7 @@ def test_a_job_that_cannot_be_interrupted_ends_the_run(log: Log, monkeypatch: py
     monkeypatch.setattr("eventlog._worker.time_limit.GRACE_SECONDS", 0.05)
     jobs, lock = log.queue("jobs"), threading.Lock()
     jobs.task(name="stuck", time_limit=0.5)(lambda seconds: lock.acquire(timeout=seconds)).put(LONG)
-    with lock, raises("TIMED_OUT", r"job 0 of jobs \(stuck\) is still running"):
+    with lock, raises("TIMED_OUT", r"job \S+ of jobs \(stuck\) is still running"):
         jobs.run(threads=2)
 
 
@@ -454,7 +455,7 @@ def test_repeated_signals_end_a_stuck_worker(processes: Processes, options: str,
     assert worker.line() == "stopping"
     worker.send_signal(number)
     status, output = worker.finish()
-    assert status == code and "without waiting for job 0 of jobs (stuck)" in output
+    assert status == code and re.search(r"without waiting for job \S+ of jobs \(stuck\)", output)
 
 
 def test_a_crash_names_the_running_job(processes: Processes) -> None:
@@ -466,10 +467,9 @@ def test_a_crash_names_the_running_job(processes: Processes) -> None:
         jobs.task(name='bad')(lambda: os.abort()).put()
         jobs.run()
         """)
-    assert worker.finish() == (
-        -signal.SIGABRT,
-        "eventlog: the process crashed while it was running job 1 of jobs (bad)\n",
-    )
+    status, output = worker.finish()
+    assert status == -signal.SIGABRT
+    assert re.fullmatch(r"eventlog: the process crashed while it was running job \S+ of jobs \(bad\)\n", output)
 
 
 @pytest.mark.parametrize(("status", "expected"), [(0, 1), (3, 3), (256, 1)])
@@ -489,9 +489,10 @@ def test_os_exit_names_the_job_and_fails_the_worker(processes: Processes, status
         jobs.task(name='bad')(lambda: os._exit({status})).put()
         jobs.run()
         """)
-    assert worker.finish() == (
-        expected,
-        f"0\neventlog: job 1 of jobs (bad) has ended the process with os._exit({status})\n",
+    code, output = worker.finish()
+    assert code == expected
+    assert re.fullmatch(
+        rf"0\neventlog: job \S+ of jobs \(bad\) has ended the process with os._exit\({status}\)\n", output
     )
 
 

@@ -206,3 +206,31 @@ def test_cpp_and_python_read_the_json_events_of_each_other(directory: Path) -> N
     subprocess.run([os.environ["EVENTLOG_JSON_PEER"], directory], check=True)
     with eventlog.open(directory) as log:
         assert [e.data for e in log.event_store("shop").read(stream="cpp")] == [replace(event, cents=2 * event.cents)]
+
+
+@pytest.mark.parametrize("uses_outbox", [False, True])
+def test_the_cli_retries_a_job_by_the_id_that_its_worker_has_logged(
+    cli: str, tmp_path: Path, caplog: pytest.LogCaptureFixture, uses_outbox: bool
+) -> None:
+    def connect() -> sqlite3.Connection:
+        return sqlite3.connect(tmp_path / "shop.db", timeout=LONG)
+
+    with eventlog.open(tmp_path / "log") as log, closing(connect()) as database:
+        jobs = log.queue("jobs", tries=1)
+
+        @jobs.task
+        def ship() -> None:
+            raise OSError("no courier")
+
+        if uses_outbox:
+            database.execute("PRAGMA journal_mode = WAL")
+            outbox = log.outbox(connect)
+            with database:
+                database.execute("BEGIN")
+                outbox.put(database, ship)
+        else:
+            ship.put()
+        jobs.run(max_jobs=1)
+        [logged] = re.findall(r"job (\S+) of jobs \(ship\) has failed", caplog.text)
+        subprocess.run([cli, "queue", "retry", tmp_path / "log", "jobs", logged], check=True)
+        assert jobs.count_dead() == 0

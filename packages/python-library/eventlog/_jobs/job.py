@@ -129,8 +129,14 @@ def task_of(job: _core.Record) -> str | None:
 
 
 def name_of(job: Job, task: str | None) -> str:
-    """Describes a job for `logging`, without its value, which may be private."""
-    name = f"job {job.offset} of {job.topic}" + (f"/{job.partition}" if job.partition else "")
+    """Describes a job for `logging`, without its value, which may be private.
+
+    It has the log's own ID, because the CLI does not accept the one that an outbox has assigned.
+    """
+    try:
+        name = f"job {claim_of(job).stored_id(job)} of {job.topic}"
+    except Error:  # the log is closed, the job has been deleted, or the parent process holds it
+        name = f"the job at offset {job.offset} of {job.topic}/{job.partition}"
     return f"{name} ({task})" if task else name
 
 
@@ -141,8 +147,8 @@ def acknowledge(job: Job, give: Callable[[], None]) -> None:
     try:
         give()
     except Error as error:
-        claim_of(job).drop()
         name = name_of(job, task_of(job))
+        claim_of(job).drop()
         if not isinstance(error, Closed) and error.reason != "NOT_HELD":
             error.add_note(f"while acknowledging {name}")
             raise
