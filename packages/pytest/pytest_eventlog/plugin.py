@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Iterator
+from contextlib import ExitStack
 
 import pytest
 
@@ -12,6 +13,8 @@ from .process import pass_proxy
 
 _VARIABLE = "KAFKA_BOOTSTRAP_SERVERS"
 _REGISTRY_VARIABLE = "KAFKA_SCHEMA_REGISTRY_URL"
+# The broker that still has the data and faults of a test, and that test.
+_LEFTOVERS = pytest.StashKey[tuple[Broker, pytest.Item] | None]()
 
 
 def _served_address() -> str | None:
@@ -66,9 +69,44 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
             item.add_marker(pytest.mark.thread_unsafe(reason="its threads would share the broker of the kafka fixture"))
 
 
+def _remove_leftovers(config: pytest.Config) -> None:
+    """A reset after every test would be simpler, but would wait twice as often for the groups of an application."""
+    if (leftovers := config.stash.get(_LEFTOVERS, None)) is None:
+        return
+    config.stash[_LEFTOVERS] = None
+    broker, test = leftovers
+    with ExitStack() as reservation:
+        try:
+            reservation.enter_context(use_exclusively(broker.address, test.nodeid))
+        except RuntimeError:
+            return  # another test has reset the broker since, and is using it
+        broker.reset()
+
+
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Resets the broker before the fixtures of the next module or class start."""
+    leftovers = item.config.stash.get(_LEFTOVERS, None)
+    if leftovers is not None and leftovers[1].parent is not item.parent:
+        _remove_leftovers(item.config)
+
+
+def pytest_fixture_setup(fixturedef: pytest.FixtureDef[object], request: pytest.FixtureRequest) -> None:
+    """Resets the broker before a fixture with a wider scope starts between two tests of one module."""
+    if fixturedef.scope != "function" and "kafka_session" in fixturedef.argnames:
+        _remove_leftovers(request.config)
+
+
+def pytest_fixture_post_finalizer(fixturedef: pytest.FixtureDef[object], request: pytest.FixtureRequest) -> None:
+    """A conftest.py may stop its broker before the session ends."""
+    if fixturedef.argname == "kafka_session":
+        request.config.stash[_LEFTOVERS] = None
+
+
 @pytest.fixture(scope="session")
 def kafka_session() -> Iterator[Broker]:
-    """This worker's broker, which is not reset between tests.
+    """This worker's broker, which only the `kafka` fixture resets.
+
+    What a test with that fixture leaves behind is removed before the next module or class starts.
 
     A conftest.py can override it, for topics with several partitions or for several brokers:
 
@@ -103,3 +141,4 @@ def kafka(kafka_session: Broker, monkeypatch: pytest.MonkeyPatch, request: pytes
         if _is_registry_ours():
             monkeypatch.setenv(_REGISTRY_VARIABLE, kafka_session.schema_registry_url)
         yield kafka_session
+        request.config.stash[_LEFTOVERS] = (kafka_session, request.node)

@@ -37,3 +37,48 @@ def test_concurrent_test_in_this_process_fails(kafka: Broker) -> None:
 def test_pytest_run_parallel_runs_one_copy_of_a_test(tmp_path: Path) -> None:
     source = "def test(kafka): assert kafka.append('orders', 'order-1').offset == 0"
     assert "1 passed" in run_pytest(tmp_path, source, "--parallel-threads=4")
+
+
+LEAVES_DATA = """
+def test_leaves_data(kafka):
+    kafka.append("orders", "order-1")
+    kafka.inject(api="Produce", error="TOPIC_AUTHORIZATION_FAILED")
+"""
+
+NEEDS_EMPTY_BROKER = """
+import pytest
+from confluent_kafka import Producer
+
+@pytest.fixture(scope="module")
+def application(kafka_session):
+    kafka_session.create_topic("orders")
+    errors, producer = [], Producer({"bootstrap.servers": kafka_session.address})
+    producer.produce("orders", "order-2", on_delivery=lambda error, record: errors.append(error))
+    producer.flush()
+    return errors
+
+def test_application(application, kafka):
+    assert application == [None]
+"""
+
+
+def test_fixtures_of_the_next_module_do_not_see_the_leftovers_of_a_test(tmp_path: Path) -> None:
+    (tmp_path / "test_first.py").write_text(LEAVES_DATA, "utf-8")
+    assert "2 passed" in run_pytest(tmp_path, NEEDS_EMPTY_BROKER)
+
+
+def test_a_module_fixture_that_starts_late_does_not_see_the_leftovers_of_a_test(tmp_path: Path) -> None:
+    assert "2 passed" in run_pytest(tmp_path, LEAVES_DATA + NEEDS_EMPTY_BROKER)
+
+
+def test_a_broker_that_has_stopped_with_its_module_is_not_reset(tmp_path: Path) -> None:
+    own_broker = """
+import pytest, pytest_eventlog
+
+@pytest.fixture(scope="module")
+def kafka_session():
+    with pytest_eventlog.start_broker() as broker:
+        yield broker
+"""
+    (tmp_path / "test_first.py").write_text(own_broker + LEAVES_DATA, "utf-8")
+    assert "2 passed" in run_pytest(tmp_path, "def test(): pass")
