@@ -47,7 +47,8 @@ can_check() {
 
 # Runs ruff, import-linter and mypy. pyproject.toml lists the files that they check.
 tidy_python() {
-  need_python || { echo "dev: the Python checks need Python 3.14 or later, and PyPI packages" >&2 && return 1; }
+  can_check Python 3.14 python3 --version || return 0
+  need_python || { echo "dev: the Python checks need PyPI packages" >&2 && return 1; }
   local bin=build-python/bin
   if ! $bin/python -c 'import importlinter, prometheus_client, wasmtime; __import__("django-stubs")' 2>/dev/null; then
     # The other packages provide type information.
