@@ -104,19 +104,18 @@ std::vector<PartitionKey> LogCopier::CopyOrder(const LogCut& cut) const {
 absl::Status LogCopier::CopyPartitions(const LogCut& cut) {
   const std::vector<PartitionKey> keys = CopyOrder(cut);
   for (const PartitionKey& key : keys) copied_.try_emplace(key);
-  std::vector<PartitionContents> contents(keys.size());
-  Mutex mutex;  // for the next two, and short_lived_
+  Mutex mutex;  // for the next two, short_lived_ and the metadata
   absl::Status outdated;
   std::set<int32_t> deleted;
   const auto copy = [&](std::size_t i) -> absl::Status {
     const int32_t topic_id = keys[i].first;
     if (MutexLock lock(&mutex); deleted.contains(topic_id)) return absl::OkStatus();
-    auto copied = CopyPartition(cut, keys[i]);
+    const auto copied = CopyPartition(cut, keys[i]);
+    MutexLock lock(&mutex);
     if (copied.ok()) {
-      contents[i] = *std::move(copied);
+      AddToMetadata(cut, keys[i], *copied);
       return absl::OkStatus();
     }
-    MutexLock lock(&mutex);
     if (IsTopicDeleted(source_, topic_id)) {
       deleted.insert(topic_id);
       outdated.Update(absl::UnavailableError("the log deletes topics faster than they are copied"));
@@ -129,9 +128,7 @@ absl::Status LogCopier::CopyPartitions(const LogCut& cut) {
     return absl::OkStatus();
   };
   EVENTLOG_RETURN_IF_ERROR(RunTasks(policy_.overlap, keys.size(), copy));
-  EVENTLOG_RETURN_IF_ERROR(outdated);
-  for (std::size_t i = 0; i < keys.size(); ++i) AddToMetadata(cut, keys[i], contents[i]);
-  return absl::OkStatus();
+  return outdated;
 }
 
 // Removes the partitions that an earlier attempt copied if their topic is no longer in `catalog`.

@@ -10,9 +10,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "backup/partition_contents.h"
-#include "base/concurrent_tasks.h"
 #include "eventlog/file_system.h"
 #include "format/identity.h"
+#include "io/concurrent_tasks.h"
 
 namespace eventlog::inline v1::internal {
 

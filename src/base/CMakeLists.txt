@@ -2,7 +2,7 @@ target_sources(eventlog PRIVATE
   assert.cc bytes.cc callback_scope.cc checksum.cc clock_reading.cc error.cc event_queue.cc
   gate.cc health.cc interruptible.cc mutex.cc utf8.cc uuid.cc wake_word.cc worker.cc)
 target_sources(eventlog_cold PRIVATE
-  change_table.cc concurrent_tasks.cc did_you_mean.cc log_time.cc storage_errors.cc)
+  change_table.cc did_you_mean.cc log_time.cc storage_errors.cc)
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
   target_sources(eventlog PRIVATE checksum_avx2.cc)
   set_source_files_properties(checksum_avx2.cc TARGET_DIRECTORY eventlog PROPERTIES

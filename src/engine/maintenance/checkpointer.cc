@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdlib>
 #include <map>
 
 #include "base/error.h"
@@ -19,6 +20,10 @@ namespace {
 
 constexpr int64_t kClosedJournalBytes = 1 << 20;
 
+int64_t WallClockLeadMs(const Checkpoint& checkpoint) {
+  return checkpoint.made.wall_ms - checkpoint.made.log_ms;
+}
+
 }  // namespace
 
 Checkpointer::Checkpointer(CheckpointerEnvironment environment)
@@ -34,6 +39,7 @@ void Checkpointer::OpenFile() {
 void Checkpointer::Adopt(const Checkpoint& checkpoint) {
   generation_ = checkpoint.generation;
   leader_epoch_ = checkpoint.leader_epoch;
+  wall_clock_lead_ms_ = WallClockLeadMs(checkpoint);
   throttle_.Reset();
 }
 
@@ -166,12 +172,15 @@ Checkpoint Checkpointer::Snapshot(const Pauses& pauses, std::vector<LogStart>* e
   }
 }
 
-// Shrinking the journal, and compacting a segment that has rolled, also need a new checkpoint.
+// Shrinking the journal, and compacting a segment that has rolled, also need a new checkpoint. So
+// does a step of the wall clock, which a recovery would take for time that has passed.
 bool Checkpointer::IsWorthWriting(const Checkpoint& checkpoint,
                                   absl::Span<const std::shared_ptr<Partition>> partitions) const {
   constexpr int64_t kSmallCheckpointBytes = 32 << 10;
+  constexpr int64_t kLeastStepMs = 1000;
   const JournalFiles& files = journal()->files();
   if (file_->bytes() <= kSmallCheckpointBytes || files.bytes() > kSmallJournalBytes) return true;
+  if (std::abs(WallClockLeadMs(checkpoint) - wall_clock_lead_ms_) > kLeastStepMs) return true;
   int64_t replayed_bytes = files.live_bytes();
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     const auto bytes = partitions[i]->maintenance().BytesSinceCheckpoint(checkpoint.partitions[i]);
@@ -235,8 +244,12 @@ absl::Status Checkpointer::RunSteps(Purpose purpose, absl::Span<const LogStart> 
   EVENTLOG_RETURN_IF_ERROR(RunTasks(environment_.storage->overlap(), partitions.size(), sync));
   EVENTLOG_RETURN_IF_ERROR(journal()->NoteWatermarks());  // R22
   const bool is_optional = purpose == Purpose::kPeriodic && pauses.empty();
-  if (is_optional && !IsWorthWriting(checkpoint, partitions)) return absl::OkStatus();
+  if (is_optional && !IsWorthWriting(checkpoint, partitions)) {
+    checkpointing.NoteFreed();  // it has not failed
+    return absl::OkStatus();
+  }
   EVENTLOG_RETURN_IF_ERROR(Replace(checkpoint));
+  wall_clock_lead_ms_ = WallClockLeadMs(checkpoint);
   journal()->FreeBelow(mark);
   checkpointing.NoteFreed();
   target_.NoteCheckpoint(begun, Now());

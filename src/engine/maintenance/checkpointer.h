@@ -128,7 +128,8 @@ class Checkpointer {
   bool IsDueOnFullDisk() const;
   // `checkpoint` has an entry for each of `partitions`.
   bool IsWorthWriting(const Checkpoint& checkpoint,
-                      absl::Span<const std::shared_ptr<Partition>> partitions) const;
+                      absl::Span<const std::shared_ptr<Partition>> partitions) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Returns the size to which the journal shrinks after the checkpoint.
   int64_t JournalBytesAfter(Purpose purpose) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::StatusOr<Journal::Mark> MarkAndSeal(
@@ -151,6 +152,7 @@ class Checkpointer {
   std::atomic<uint64_t> generation_{0};
   std::atomic<int64_t> attempted_at_bytes_{0};  // JournalFiles::written_bytes at the last attempt
   int32_t leader_epoch_ ABSL_GUARDED_BY(mutex_) = 0;
+  int64_t wall_clock_lead_ms_ ABSL_GUARDED_BY(mutex_) = 0;  // over log time, at the last checkpoint
 };
 
 }  // namespace eventlog::inline v1::internal

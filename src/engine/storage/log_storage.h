@@ -8,7 +8,6 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "base/concurrent_tasks.h"
 #include "base/health.h"
 #include "base/log_time.h"
 #include "base/storage_errors.h"
@@ -16,6 +15,7 @@
 #include "engine/notifier.h"
 #include "engine/replicas/replicas.h"
 #include "eventlog/options.h"
+#include "io/concurrent_tasks.h"
 #include "io/disk_reserve.h"
 #include "io/file_cache.h"
 #include "partition/partition.h"

@@ -15,11 +15,11 @@ int NewMemoryDescriptor() {
   // MFD_NOEXEC_SEAL. Some systems require this flag (sysctl vm.memfd_noexec), but Linux before 6.3
   // rejects it, so retry without it.
   constexpr unsigned kNoExecSeal = 0x8;
-  return NewDescriptor([] {
+  return MoveAboveSelect(NewDescriptor([] {
     const int fd = memfd_create("eventlog", MFD_CLOEXEC | MFD_ALLOW_SEALING | kNoExecSeal);
     if (fd >= 0 || errno != EINVAL) return fd;
     return memfd_create("eventlog", MFD_CLOEXEC | MFD_ALLOW_SEALING);
-  });
+  }));
 }
 
 int FixSize(int memory_fd, std::size_t bytes) {

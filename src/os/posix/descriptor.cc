@@ -86,6 +86,8 @@ constexpr int kSelectLimit = 1024;
 std::array<std::atomic<bool>, kSelectLimit> is_low_file;
 std::atomic<int> low_files;
 
+}  // namespace
+
 // The first files keep their numbers, because moving one grows the kernel's descriptor table, which
 // can take milliseconds.
 int MoveAboveSelect(int fd) {
@@ -98,8 +100,6 @@ int MoveAboveSelect(int fd) {
   CloseDescriptor(fd);
   return moved;
 }
-
-}  // namespace
 
 int NewDescriptor(absl::FunctionRef<int()> make) {
   HandleForks();

@@ -15,9 +15,12 @@ namespace eventlog::inline v1::internal {
 // Returns the descriptor that `make` creates, retrying on EINTR.
 int NewDescriptor(absl::FunctionRef<int()> make);
 
-// Calls openat(2), retrying on EINTR. A new file gets the mode 0600. Unless the process has few
-// descriptors, the result is 1,024 or higher if the limit allows that. The numbers that select(2)
-// can handle thus remain for the application.
+// Takes a new descriptor or -1. Unless the process has few descriptors, returns one of 1,024 or
+// higher if the limit allows that. The numbers that select(2) can handle thus remain for the
+// application.
+int MoveAboveSelect(int fd);
+
+// Calls openat(2), retrying on EINTR, and then MoveAboveSelect. A new file gets the mode 0600.
 int OpenDescriptor(int directory_fd, const std::string& path, int flags);
 
 // Calls close(2), but is not a cancellation point. Async-signal-safe.

@@ -1,6 +1,6 @@
 eventlog_test(io
   absolute_path_test.cc retry_on_eintr_test.cc descriptor_test.cc directory_lock_test.cc
-  disk_reserve_test.cc
+  concurrent_tasks_test.cc disk_reserve_test.cc
   durable_file_test.cc event_fd_test.cc file_cache_test.cc file_size_limit_test.cc
   file_system_contract_test.cc file_watch_test.cc liveness_mark_test.cc lock_handle_test.cc
   memory_contents_test.cc memory_file_system_test.cc posix_file_system_test.cc

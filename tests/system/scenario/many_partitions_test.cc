@@ -128,6 +128,9 @@ TEST_CASE("a large checkpoint is rewritten only after as many bytes of records",
   CHECK(segment_syncs >= 5);  // so the records are durable nevertheless
   append_and_wait(500'000);
   CHECK(checkpoints == 1);
+  clock.SetWall(clock.Now() + absl::Hours(5));
+  append_and_wait(100);
+  CHECK(checkpoints == 2);  // or a recovery would count the step towards retention
   files.Heal();
 }
 

@@ -1,4 +1,4 @@
-#include "base/concurrent_tasks.h"
+#include "io/concurrent_tasks.h"
 
 #include <algorithm>
 #include <atomic>
@@ -13,7 +13,7 @@
 
 namespace eventlog::internal {
 
-TEST_CASE("slow tasks overlap, and each runs once", "[base]") {
+TEST_CASE("slow tasks overlap, and each runs once", "[io]") {
   constexpr std::size_t kTasks = 64;
   std::vector<std::atomic<int>> runs(kTasks);
   std::atomic<int> waiting = 0;
@@ -27,7 +27,7 @@ TEST_CASE("slow tasks overlap, and each runs once", "[base]") {
   CHECK(std::count(runs.begin(), runs.end(), 1) == kTasks);
 }
 
-TEST_CASE("of overlapping tasks, a failed fsync is reported instead of a full disk", "[base]") {
+TEST_CASE("of overlapping tasks, a failed fsync is reported instead of a full disk", "[io]") {
   std::atomic<bool> has_begun = false;
   std::atomic<bool> is_full = false;
   const absl::Status failed = RunTasks(Overlap::kIfSlow, 64, [&](std::size_t i) {
@@ -45,7 +45,7 @@ TEST_CASE("of overlapping tasks, a failed fsync is reported instead of a full di
   CHECK(failed.message() == "fsync failed");
 }
 
-TEST_CASE("slow tasks stay on the calling thread if they must not overlap", "[base]") {
+TEST_CASE("slow tasks stay on the calling thread if they must not overlap", "[io]") {
   std::vector<std::thread::id> threads(64);
   test::Must(RunTasks(Overlap::kNever, threads.size(), [&](std::size_t i) {
     absl::SleepFor(absl::Milliseconds(1));

@@ -1,4 +1,4 @@
-#include "base/concurrent_tasks.h"
+#include "io/concurrent_tasks.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -9,8 +9,8 @@
 #include "base/error.h"
 #include "base/monotonic.h"
 #include "base/mutex.h"
-#include "base/process.h"
 #include "base/thread.h"
+#include "io/free_descriptors.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -18,7 +18,16 @@ namespace {
 constexpr int64_t kAloneNs = 20'000'000;
 constexpr std::size_t kMaxThreads = 32;
 constexpr std::size_t kTasksPerThread = 4;
-constexpr std::size_t kDescriptorsPerThread = 32;  // a task uses four at most
+constexpr int kDescriptorsPerThread = 8;  // a task uses half of them
+
+std::size_t ThreadsFor(std::size_t tasks) {
+  std::size_t threads = std::min(kMaxThreads, tasks / kTasksPerThread);
+  while (threads > 0 &&
+         !HasFreeDescriptors(static_cast<int>(threads + 1) * kDescriptorsPerThread)) {
+    threads /= 2;
+  }
+  return threads;
+}
 
 class TaskQueue {
  public:
@@ -68,8 +77,7 @@ absl::Status RunTasks(Overlap overlap, std::size_t count,
   TaskQueue tasks(count, task);
   const int64_t alone_until_ns = overlap == Overlap::kNever ? INT64_MAX : MonotonicNs() + kAloneNs;
   while (tasks.RunNext() && MonotonicNs() < alone_until_ns) continue;
-  std::vector<Thread> threads(std::min(
-      {kMaxThreads, tasks.left() / kTasksPerThread, DescriptorLimit() / kDescriptorsPerThread}));
+  std::vector<Thread> threads(ThreadsFor(tasks.left()));
   // If a thread cannot be started, the others run its tasks.
   for (Thread& thread : threads)
     thread.Start("eventlog-files", [&tasks] { tasks.RunAll(); }).IgnoreError();
