@@ -1,5 +1,6 @@
 // `eventlog backup` and `eventlog restore` of many small partitions, compared with a plain copy of
 // the same directory.
+#include <list>
 #include <memory>
 #include <string>
 #include <vector>
@@ -30,7 +31,7 @@ class SmallPartitions {
   Measurement VersusCopy(const std::string& command, const std::string& source) {
     Make();
     const std::string from = *scratch_ / source;
-    const Scratch targets(parent_);
+    const Scratch& targets = targets_.emplace_back(parent_);
     const auto seconds_of = [&](const Work& work) {
       SyncFileSystem(parent_);  // so that neither side waits for earlier writes
       return SecondsOf(work);
@@ -57,6 +58,7 @@ class SmallPartitions {
 
   const std::string parent_;
   std::unique_ptr<Scratch> scratch_;
+  std::list<Scratch> targets_;  // kept, because ext4 is slow to reuse inodes that were just freed
 };
 
 }  // namespace

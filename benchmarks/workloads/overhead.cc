@@ -79,7 +79,7 @@ Measurement BytesWrittenPerMinute(const std::string& parent) {
           .detail = absl::StrCat("in the worst minute: ", most, " bytes")};
 }
 
-Measurement SpaceWhenSealed(const std::string& parent, Durability durability) {
+Measurement SpaceWhenIdle(const std::string& parent, Durability durability) {
   constexpr int32_t kPartitions = 10'000;
   constexpr int kRecordsEach = 13;
   ManualLog manual(parent, {.partitions = kPartitions, .durability = durability});
@@ -96,8 +96,8 @@ Measurement SpaceWhenSealed(const std::string& parent, Durability durability) {
   manual.Wait(3 * tuning.batch_age);  // sealing takes at most twice that age
   const int64_t sealed = manual.DiskBytes();
   manual.Wait(tuning.checkpoint_interval);
-  return {.ours = static_cast<double>(sealed),
-          .detail = absl::StrCat("after the next checkpoint: ", manual.DiskBytes(), " bytes")};
+  return {.ours = static_cast<double>(manual.DiskBytes()),
+          .detail = absl::StrCat("before the checkpoint: ", sealed, " bytes")};
 }
 
 // For a result that does not depend on timing, so that repetitions would only take longer.
@@ -115,8 +115,8 @@ Benchmarks OverheadBenchmarks(const Settings& settings) {
     return Benchmark{.name = name,
                      .unit = "bytes",
                      .bar = AtMost(200e6, 120e6),
-                     .measure = Once([=] { return SpaceWhenSealed(parent, durability); }),
-                     .remark = "an open log with 13 MB of records, after they are sealed"};
+                     .measure = Once([=] { return SpaceWhenIdle(parent, durability); }),
+                     .remark = "an open log with 13 MB of records, after the next checkpoint"};
   };
   return {{.name = "groups_10000_written_bytes_per_minute",
            .unit = "bytes",

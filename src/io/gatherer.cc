@@ -1,6 +1,5 @@
 #include "io/gatherer.h"
 
-#include <algorithm>
 #include <cstring>
 #include <utility>
 
@@ -22,15 +21,13 @@ std::unique_ptr<StagingMemory> Gatherer::Take() {
 }
 
 bool Gatherer::Copy(absl::Span<const std::string_view> pieces, absl::Span<char> to) {
-  constexpr std::size_t kLineBytes = 64;
   std::unique_ptr<StagingMemory> staging = Take();
   if (staging == nullptr) return false;
   // A prefetch cannot fault. It overlaps the cache misses, which dominate the kernel's copy.
   for (const std::string_view piece : pieces) {
-    for (std::size_t at = 0; at < std::min(piece.size() + kLineBytes - 1, 8 * kLineBytes);
-         at += kLineBytes) {
-      __builtin_prefetch(piece.data() + std::min(at, piece.size() - 1), /*rw=*/0, /*locality=*/2);
-    }
+    __builtin_prefetch(piece.data());
+    __builtin_prefetch(piece.data() + piece.size() / 2);
+    __builtin_prefetch(piece.data() + piece.size() - 1);
   }
   const bool is_copied = staging->Gather(pieces);
   if (is_copied) std::memcpy(to.data(), staging->bytes(), to.size());

@@ -249,8 +249,8 @@ absl::Status Checkpointer::RunSteps(Purpose purpose, absl::Span<const LogStart> 
     return absl::OkStatus();
   }
   EVENTLOG_RETURN_IF_ERROR(Replace(checkpoint));
-  wall_clock_lead_ms_ = WallClockLeadMs(checkpoint);
   journal()->FreeBelow(mark);
+  wall_clock_lead_ms_ = WallClockLeadMs(checkpoint);
   checkpointing.NoteFreed();
   target_.NoteCheckpoint(begun, Now());
   bool may_compact = false;
