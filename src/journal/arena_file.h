@@ -39,7 +39,11 @@ class ArenaFile {
   [[nodiscard]] bool Publish(std::size_t unit, std::size_t begin, std::size_t end,
                              uint64_t published) const {
     if (staging_ != nullptr) return PublishByKernel(unit, begin, end, published);
-    std::memcpy(RecordsOf(unit) + begin, CopyOf(unit) + begin, end - begin);
+    char* const records = RecordsOf(unit);
+    const char* const copy = CopyOf(unit);
+    PrefetchAfter(records + end);
+    PrefetchAfter(copy + end);
+    std::memcpy(records + begin, copy + begin, end - begin);
     PublishedOf(unit).store(published, std::memory_order_release);
     return true;
   }
@@ -57,6 +61,11 @@ class ArenaFile {
   absl::Status MapAndAllocateCopy(bool accept_sigbus);
   bool PublishByKernel(std::size_t unit, std::size_t begin, std::size_t end,
                        uint64_t published) const;
+  // With many partitions, the CPU cannot predict where the next record goes.
+  static void PrefetchAfter(const char* end) {
+    __builtin_prefetch(end + 64, /*rw=*/1);
+    __builtin_prefetch(end + 128, /*rw=*/1);
+  }
   char* SlotOf(std::size_t unit) const { return mapping_ + unit * kArenaSlotBytes; }
   char* RecordsOf(std::size_t unit) const {
     return mapping_ + kArenaTableBytes + unit * kArenaUnitBytes;
