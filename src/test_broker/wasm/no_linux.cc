@@ -79,7 +79,7 @@ absl::Status Thread::Start(ThreadName /*name*/, std::function<void()> /*run*/) {
 }
 void Thread::Join() {}
 
-OwnedDescriptor::~OwnedDescriptor() = default;  // none is ever created
+OwnedDescriptor::~OwnedDescriptor() { EVENTLOG_ASSERT(fd_ < 0); }
 
 absl::Status Engine::OpenToRead() { return NoFiles(); }
 

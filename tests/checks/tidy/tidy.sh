@@ -38,6 +38,19 @@ recently_changed() {
          { if (lines > 0) { sub(/\.h$/, ".cc"); print }; lines = 0 }') || true
 }
 
+# Passes on the sources, except those that CMake has omitted for lack of a server or of Python.
+configured() {
+  local file wanted
+  while read -r file; do
+    case $file in
+      tests/components/*) wanted=$file ;;
+      packages/python-library/*) wanted=packages/python-library/native/ ;;
+      *) wanted= ;;
+    esac
+    if [ -z "$wanted" ] || grep -qF "$wanted" build-clang/compile_commands.json; then echo "$file"; fi
+  done
+}
+
 # can_check <language> <minimum version> <command that prints the version>...
 can_check() {
   tests/support/has_version.sh "${@:2}" && return
@@ -139,7 +152,8 @@ tidy() {
     # The folders windows/ and the plugin need other headers; `./dev check layers` checks the former.
     tidy_folders $(find src tests packages/python-library -name '*.cc' -not -path '*/misuse/*' \
       -not -path 'tests/system/cmake_package/*' -not -path '*/windows/*' \
-      -not -path 'tests/checks/tidy/plugin/*' -not -path 'tests/system/python/*' | sort | $select)
+      -not -path 'tests/checks/tidy/plugin/*' -not -path 'tests/system/python/*' | sort | $select |
+      configured)
     printf '%s\n' tests/system/python/*.cc | $select  # each has a main function
   fi | xargs -r -P "$jobs" -L 1 tests/checks/tidy/clang_tidy.sh build-clang
 }

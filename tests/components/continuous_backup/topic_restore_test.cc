@@ -47,7 +47,8 @@ struct DeletedTopic : ShippedLog {
     CHECK(description.partitions.at(1).watermarks.log_start_offset == 2);
     const auto offsets = Must(restored->CommittedOffsets("g"));
     REQUIRE(offsets.size() == 1);
-    CHECK(std::tie(offsets[0].offset, offsets[0].metadata) == std::tuple(4, "note"));
+    CHECK(offsets[0].offset == 4);
+    CHECK(offsets[0].metadata == "note");
   }
 
   std::string id;

@@ -103,7 +103,8 @@ TEST_CASE("the S3 store follows short pages, and never takes garbage for an empt
        {{200, "<ListBucketResult><Contents><Key>a&amp;b/points/3</Key></Contents>"}}});
   const auto listed = *scripted.store->ListWithSizes("points", "points/1", 5);
   REQUIRE(listed.size() == 1);
-  CHECK(std::tie(listed[0].name, listed[0].bytes) == std::tuple("points/2", 7));
+  CHECK(listed[0].name == "points/2");
+  CHECK(listed[0].bytes == 7);
   CHECK(absl::IsUnavailable(scripted.store->List("points", "", 5).status()));
   CHECK(absl::IsUnavailable(scripted.store->List("points", "", 5).status()));
   CHECK_THAT(scripted.targets[0], Catch::EndsWith("&start-after=a%26b%2Fpoints%2F1"));
