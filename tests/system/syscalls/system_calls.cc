@@ -24,12 +24,13 @@
 namespace eventlog::test {
 namespace {
 
-constexpr std::array<std::string_view, 25> kCounted = {
+constexpr std::array<std::string_view, 26> kCounted = {
     "open",      "openat",  "pread",     "pwrite",        "pwritev",
     "fdatasync", "fsync",   "fallocate", "ftruncate",     "fstat",
     "fstatfs",   "fcntl",   "faccessat", "posix_fadvise", "mkdirat",
     "fdopendir", "readdir", "renameat",  "renameat2",     "linkat",
-    "unlinkat",  "syncfs",  "fstatat",   "fstatvfs",      "sync_file_range"};
+    "unlinkat",  "syncfs",  "fstatat",   "fstatvfs",      "sync_file_range",
+    "preadv"};
 
 struct State {
   std::atomic<bool> counting{false};
@@ -121,7 +122,7 @@ bool CanFailWith(std::string_view function, CallError error) {
   switch (error) {
     case CallError::kInterrupted:
       return is("open", "openat", "pread", "pwrite", "pwritev", "fdatasync", "fsync", "fallocate",
-                "ftruncate");
+                "ftruncate", "preadv");
     case CallError::kShort:
       return is("pread", "pwrite", "pwritev");
     case CallError::kLateSync:
@@ -166,6 +167,7 @@ extern "C" {
 int __real_open(const char* path, int flags, ...);
 int __real_openat(int directory, const char* path, int flags, ...);
 ssize_t __real_pread(int fd, void* to, size_t size, off_t offset);
+ssize_t __real_preadv(int fd, const iovec* pieces, int count, off_t offset);
 ssize_t __real_pwrite(int fd, const void* from, size_t size, off_t offset);
 ssize_t __real_pwritev(int fd, const iovec* pieces, int count, off_t offset);
 int __real_fdatasync(int fd);
@@ -227,6 +229,13 @@ ssize_t __wrap_pwrite(int fd, const void* from, size_t size, off_t offset) {
   const auto answer = Count("pwrite", fd);
   if (answer.cut_short) size = Half(size);
   if (answer.error == 0) return __real_pwrite(fd, from, size, offset);
+  errno = answer.error;
+  return -1;
+}
+
+ssize_t __wrap_preadv(int fd, const iovec* pieces, int count, off_t offset) {
+  const auto answer = Count("preadv", fd);
+  if (answer.error == 0) return __real_preadv(fd, pieces, count, offset);
   errno = answer.error;
   return -1;
 }
