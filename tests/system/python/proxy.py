@@ -41,6 +41,7 @@ class Proxy:
     def close(self) -> None:
         self._listener.shutdown(socket.SHUT_RDWR)  # a late connection would never be closed
         self._acceptor.join()
+        self.fail_over()  # or the sessions would keep their locks while a thread waits in `recv`
         for each in [self._listener, *(end for pair in self._pairs for end in pair)]:
             each.close()
         self._folder.cleanup()

@@ -2,6 +2,8 @@
 
 import asyncio
 import inspect
+import socket
+import threading
 from collections.abc import Callable, Iterator
 from contextlib import closing
 from pathlib import Path
@@ -342,6 +344,17 @@ def test_a_dead_connection_is_left_but_a_slow_statement_is_awaited(
     with shop.inbox("billing", "orders", database=through_proxy, apply=bill, tries=1) as inbox:
         inbox.catch_up(LONG)
     assert calls[-4:] == list("abcd") and calls.count("a") == 2 and direct.items() == "abcd"
+
+
+def test_a_dead_connection_is_left_even_if_the_check_of_its_session_hangs(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(watchdog, "_CHECK_SECONDS", 0.01)
+    monkeypatch.setattr(watchdog, "RESPONSE_SECONDS", 0.01)
+    client, server = socket.socketpair()
+    client.settimeout(LONG)
+    response = threading.Event()
+    with client, server, closing(watchdog.Watchdog(client.fileno())) as dog, dog.watching(response.wait):
+        assert client.recv(1) == b"" and dog.has_fired
+    response.set()
 
 
 @pytest.mark.parametrize("kind", [kind for kind in SYNC + ASYNC if not kind.startswith("sqlite")])

@@ -75,6 +75,7 @@ def _is_hopeless(start: float, has_session: Callable[[], bool] | None) -> bool:
     if has_session is None:
         return monotonic() - start >= RESPONSE_SECONDS
     try:
-        return monotonic() - start >= _CHECK_SECONDS and not has_session()
+        # The check's own connection may have died together with the watched one.
+        return monotonic() - start >= _CHECK_SECONDS and not within_deadline(has_session, lambda _: None)
     except Exception as error:  # a server that rejects the check, as with too many connections, may have the session
         return not getattr(error, "sqlstate", None) and "FATAL" not in str(error)
