@@ -214,8 +214,7 @@ export class Broker {
   /**
    * Saves the current topics, records, committed offsets and schemas as the state that each later reset restores. Each
    * test file starts with no baselines and no records, even with Vitest's `isolate: false`. To limit a baseline to one
-   * `describe` block, call `dropBaseline` in its `afterAll`, and start its `beforeAll` with `reset`, so that the
-   * baseline does not include the records of the previous test.
+   * `describe` block, call `dropBaseline` in its `afterAll`.
    */
   async saveBaseline(): Promise<void> {
     await this.#call('POST', '/baselines');

@@ -18,6 +18,7 @@ interface DescribeBlock {
 export interface JestEvent {
   name: string;
   test?: Test;
+  hook?: { type: string };
 }
 
 export interface JestState {
@@ -39,8 +40,9 @@ export class JestEvents {
     this.#running = running;
   }
 
-  async handle({ name, test }: JestEvent, state?: JestState): Promise<void> {
+  async handle({ name, test, hook }: JestEvent, state?: JestState): Promise<void> {
     if (name === 'run_start' && state) this.#wrapConcurrentTests(state.rootDescribeBlock, state);
+    if (name === 'hook_start' && hook?.type === 'beforeAll') await this.#running.removeLeftovers();
     if (!test) return;
     if (name === 'test_start') await this.#begin(test);
     if (['test_done', 'test_skip', 'test_todo'].includes(name)) this.#end(test);

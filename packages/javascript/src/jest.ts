@@ -1,9 +1,12 @@
 /** For `setupFilesAfterEnv` of Jest 30: like `jest-environment`, but the broker stops before the file's `afterAll`. */
 import { afterAll, beforeAll, beforeEach } from '@jest/globals';
+import { addEventHandler } from 'jest-circus';
 import { startBroker, type StartedBroker } from './index.js';
+import type { JestEvent } from './jest-events.js';
 import { setVariables } from './variables.js';
 
 let broker: StartedBroker | undefined;
+let hasLeftovers = false;
 
 beforeAll(() => {
   if (broker) return;
@@ -20,4 +23,11 @@ afterAll(() => broker?.close());
 export = async function setUp(): Promise<void> {
   broker = await startBroker();
   setVariables(process.env, broker);
+  addEventHandler(async ({ name, hook }: Omit<JestEvent, 'test'>) => {
+    if (name === 'test_done') hasLeftovers = true;
+    if (name === 'hook_start' && hook?.type === 'beforeAll' && hasLeftovers) {
+      hasLeftovers = false;
+      await broker?.reset();
+    }
+  });
 };

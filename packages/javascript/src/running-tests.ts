@@ -1,4 +1,4 @@
-/** Resets a broker before each test, unless another test is using it. */
+/** Resets a broker before each test and each `beforeAll` that follows a test, unless another test is using it. */
 
 interface Broker {
   readonly address: string;
@@ -16,6 +16,7 @@ export class RunningTests {
   readonly #broker: Broker;
   readonly #tests = new Set<object>();
   #reset: Promise<void> | undefined;
+  #hasLeftovers = false;
 
   /** `globals` is the global object of the tests. */
   constructor(broker: Broker, globals: object) {
@@ -27,6 +28,15 @@ export class RunningTests {
   async begin(test: object): Promise<void> {
     if (this.#tests.size === 0) this.#reset = this.#broker.reset();
     this.#tests.add(test);
+    this.#hasLeftovers = true;
+    await this.#reset;
+  }
+
+  /** Resets only after a test, so it keeps what an enclosing `beforeAll` has just created. */
+  async removeLeftovers(): Promise<void> {
+    if (this.#tests.size > 0) return;
+    if (this.#hasLeftovers) this.#reset = this.#broker.reset();
+    this.#hasLeftovers = false;
     await this.#reset;
   }
 

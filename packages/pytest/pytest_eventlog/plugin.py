@@ -13,50 +13,55 @@ from .process import pass_proxy
 
 _VARIABLE = "KAFKA_BOOTSTRAP_SERVERS"
 _REGISTRY_VARIABLE = "KAFKA_SCHEMA_REGISTRY_URL"
+_SERVED_VARIABLE = "EVENTLOG_TEST_BROKER"
+_KEEP_VARIABLE = "EVENTLOG_KEEP_VARIABLES"
 # The broker that still has the data and faults of a test, and that test.
 _LEFTOVERS = pytest.StashKey[tuple[Broker, pytest.Item] | None]()
 
 
 def _served_address() -> str | None:
     """Returns the address of `eventlog serve --memory`, if that command runs these tests."""
-    served = os.environ.get("EVENTLOG_TEST_BROKER")
+    served = os.environ.get(_SERVED_VARIABLE)
     return served if served == os.environ.get(_VARIABLE) else None
 
 
-def _is_ours() -> bool:
-    return os.environ.get(_VARIABLE) in (reserved_address(), _served_address())
+def _is_kept(name: str) -> bool:
+    """Returns whether the user has chosen to leave the variable as it was before pytest."""
+    return name in os.environ.get(_KEEP_VARIABLE, "").replace(",", " ").split()
 
 
 def _is_registry_ours() -> bool:
-    """Returns False if the user has set the URL of another registry, which the tests then keep."""
-    addresses = filter(None, (reserved_address(), os.environ.get("EVENTLOG_TEST_BROKER")))
-    return os.environ.get(_REGISTRY_VARIABLE) in (None, *(Broker(each).schema_registry_url for each in addresses))
+    """Returns False if the user has kept the URL of another registry, or a conftest.py has set one."""
+    addresses = filter(None, (reserved_address(), _served_address()))
+    urls = (None, *(Broker(each).schema_registry_url for each in addresses))
+    return not _is_kept(_REGISTRY_VARIABLE) and os.environ.get(_REGISTRY_VARIABLE) in urls
 
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_load_initial_conftests() -> Iterator[None]:
-    """Sets the address early: many applications read their settings on import, sometimes from a conftest.py."""
-    os.environ.setdefault(_VARIABLE, reserved_address())
-    if _is_ours():
-        os.environ.setdefault(_REGISTRY_VARIABLE, Broker(os.environ[_VARIABLE]).schema_registry_url)
+    """Sets the address early: many applications read their settings on import, sometimes from a conftest.py.
+
+    A developer's environment may name real servers, so existing values are replaced.
+    """
+    broker = Broker(_served_address() or reserved_address())
+    for name, value in {_VARIABLE: broker.address, _REGISTRY_VARIABLE: broker.schema_registry_url}.items():
+        if not _is_kept(name):
+            os.environ[name] = value
     pass_proxy()
     yield
 
 
 def pytest_report_header() -> str | None:
     """Warns that an application under test may connect to a different Kafka broker."""
-    if _is_ours():
+    if not _is_kept(_VARIABLE):
         return None
-    return f"kafka: {_VARIABLE} was {os.environ.get(_VARIABLE)} before pytest, for programs that read it on import"
+    return f"kafka: {_VARIABLE} is {os.environ.get(_VARIABLE)}, except during tests with the kafka fixture"
 
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_xdist_setupnodes() -> None:
-    """Each worker reserves an address of its own."""
-    if _is_ours():
-        os.environ.pop(_VARIABLE, None)
-    if _is_registry_ours():
-        os.environ.pop(_REGISTRY_VARIABLE, None)
+    """Each worker has a broker of its own, even under `eventlog serve`."""
+    os.environ.pop(_SERVED_VARIABLE, None)
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
@@ -128,8 +133,8 @@ def kafka(kafka_session: Broker, monkeypatch: pytest.MonkeyPatch, request: pytes
     """A Kafka broker that is empty, or restored to its newest baseline.
 
     Its address is in KAFKA_BOOTSTRAP_SERVERS, too, and the URL of its registry in KAFKA_SCHEMA_REGISTRY_URL.
-    A preset KAFKA_BOOTSTRAP_SERVERS is overridden only during tests that use this fixture, so leave it set only if
-    other tests need that server. A preset KAFKA_SCHEMA_REGISTRY_URL is never overridden.
+    If EVENTLOG_KEEP_VARIABLES names the former, it is overridden only during tests that use this fixture. If it names
+    the latter, or a conftest.py sets that, it is never overridden.
 
     Raises RuntimeError if another test is using the broker; on Windows, only if that test is in the same process. Under
     pytest-run-parallel, the test runs in one thread, unless it has a `parallel_threads` or `force_parallel_threads`

@@ -28,7 +28,7 @@ test('numPartitions applies to topics that are created without a partition count
   await expect(broker.append('carts', 'a', { partition: 1 })).rejects.toThrow('partition');
 });
 
-test('the registry URL is in the environment, unless the user has set one', () => {
+test('the registry URL is in the environment, unless the user keeps another', () => {
   const expected = process.env.EXPECTED_REGISTRY_URL ?? broker.schemaRegistryUrl;
   const { stdout } = spawnSync('node', ['-p', 'process.env.KAFKA_SCHEMA_REGISTRY_URL']);
   expect([process.env.KAFKA_SCHEMA_REGISTRY_URL, String(stdout).trim()]).toEqual([expected, expected]);

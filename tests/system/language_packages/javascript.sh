@@ -14,7 +14,7 @@ cp "$source"/examples/clients/*.js suite
 cp "$source/examples/clients/orders.js" "$source"/tests/system/language_packages/{test_data.test,node_runner}.mjs page
 cp "$source"/tests/system/language_packages/*.test.cjs package
 cp "$source"/tests/system/language_packages/*vitest*.mjs hooks
-for folder in package hooks; do cp "$source/tests/system/language_packages/concurrent-tests.cjs" $folder; done
+for folder in package hooks; do cp "$source"/tests/system/language_packages/*-tests.cjs $folder; done
 cp hooks/baseline.vitest.mjs hooks/baseline-again.vitest.mjs
 # A documentation block starts with its file name, or else is appended to the tests. test_data.test.mjs loads
 # the first fixture.
@@ -36,12 +36,14 @@ echo "test('an order', () => {})" >silent.test.js
 npm install "${quietly[@]}" --save-dev jest@30
 (cd package && offline jest --testRegex 'test.cjs$')
 jest broker.test --setupFilesAfterEnv @eventlog/broker/jest --testNamePattern empty
+jest --testRegex describe.test.cjs --setupFilesAfterEnv @eventlog/broker/jest
 jest broker.test --globalSetup @eventlog/broker/global-setup --testNamePattern rejected
-(cd package && EVENTLOG_PROGRAM=$tool jest --testRegex 'environment.test.cjs$')
-(cd package && KAFKA_SCHEMA_REGISTRY_URL=http://registry EXPECTED_REGISTRY_URL=http://registry \
+(cd package && EVENTLOG_PROGRAM=$tool KAFKA_SCHEMA_REGISTRY_URL=http://registry \
   jest --testRegex 'environment.test.cjs$')
+(cd package && KAFKA_SCHEMA_REGISTRY_URL=http://registry EXPECTED_REGISTRY_URL=http://registry \
+  EVENTLOG_KEEP_VARIABLES=KAFKA_SCHEMA_REGISTRY_URL jest --testRegex 'environment.test.cjs$')
 (cd package && "$tool" serve --memory -- jest --testRegex 'environment.test.cjs$')
-(cd hooks && offline vitest run --maxWorkers 2 application concurrent mocks)
+(cd hooks && offline vitest run --maxWorkers 2 application concurrent describe mocks)
 (cd hooks && offline vitest run --maxWorkers 1 --no-isolate baseline)
 (cd suite && offline vitest run --maxWorkers 2)
 # Configure an unreachable proxy.

@@ -35,7 +35,8 @@ run_suites
   pytest -q test_settings.py
   "$tool" serve --memory -- pytest -q test_settings.py
   "$tool" serve --memory -- pytest -q -n 2 test_settings.py
-  KAFKA_BOOTSTRAP_SERVERS=kafka.example:9092 pytest test_1.py | grep "was kafka.example:9092 before pytest"
+  EVENTLOG_KEEP_VARIABLES=KAFKA_BOOTSTRAP_SERVERS KAFKA_BOOTSTRAP_SERVERS=kafka.example:9092 pytest test_1.py |
+    grep "is kafka.example:9092, except"
 )
 
 echo "with WebAssembly:"

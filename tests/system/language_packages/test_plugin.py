@@ -17,9 +17,50 @@ def run_pytest(folder: Path, source: str, *options: str, **variables: str) -> st
     return subprocess.run(command, cwd=folder, env=environment, stdout=subprocess.PIPE, check=False).stdout.decode()
 
 
-def test_registry_url_of_the_user_is_kept(tmp_path: Path) -> None:
+APPLICATION = """
+import os
+from confluent_kafka import Producer
+
+ADDRESS, REGISTRY_URL = os.environ["KAFKA_BOOTSTRAP_SERVERS"], os.environ["KAFKA_SCHEMA_REGISTRY_URL"]
+
+def place():
+    producer = Producer({"bootstrap.servers": ADDRESS})
+    producer.produce("orders", "order-1")
+    producer.flush()
+"""
+
+
+@pytest.mark.parametrize("workers", ["-n0", "-n1"])
+def test_an_application_does_not_reach_the_servers_of_the_environment(
+    kafka: Broker, tmp_path: Path, workers: str
+) -> None:
+    test = """
+def test(kafka):
+    place()
+    assert len(kafka.records("orders")) == 1 and REGISTRY_URL == kafka.schema_registry_url
+"""
+    preset = {"KAFKA_BOOTSTRAP_SERVERS": kafka.address, "KAFKA_SCHEMA_REGISTRY_URL": kafka.schema_registry_url}
+    output = run_pytest(tmp_path, APPLICATION + test, workers, **preset)
+    assert kafka.records("orders") == [] and "1 passed" in output
+
+
+@pytest.mark.parametrize("workers", ["-n0", "-n1"])
+def test_the_user_can_keep_the_servers_of_the_environment(kafka: Broker, tmp_path: Path, workers: str) -> None:
+    test = """
+def test(kafka):
+    place()
+    assert os.environ["KAFKA_BOOTSTRAP_SERVERS"] == kafka.address
+    assert os.environ["KAFKA_SCHEMA_REGISTRY_URL"] == "mock://own"
+"""
+    preset = {"KAFKA_BOOTSTRAP_SERVERS": kafka.address, "KAFKA_SCHEMA_REGISTRY_URL": "mock://own"}
+    output = run_pytest(tmp_path, APPLICATION + test, workers, EVENTLOG_KEEP_VARIABLES=",".join(preset), **preset)
+    assert len(kafka.records("orders")) == 1 and "1 passed" in output
+
+
+def test_the_registry_url_of_a_conftest_is_kept(tmp_path: Path) -> None:
+    (tmp_path / "conftest.py").write_text("import os; os.environ['KAFKA_SCHEMA_REGISTRY_URL'] = 'mock://own'", "utf-8")
     source = "import os\ndef test(kafka): assert os.environ['KAFKA_SCHEMA_REGISTRY_URL'] == 'mock://own'"
-    assert "1 passed" in run_pytest(tmp_path, source, "-n1", KAFKA_SCHEMA_REGISTRY_URL="mock://own")
+    assert "1 passed" in run_pytest(tmp_path, source, "-n1")
 
 
 def test_concurrent_test_in_another_process_fails_without_a_reset(kafka: Broker, tmp_path: Path) -> None:
