@@ -224,11 +224,11 @@ class Aggregates {
   template <typename Read>
   std::invoke_result_t<Read, Command&> ReadOnly(Read read) const {
     std::invoke_result_t<Read, Command&> result;
-    const auto executed = store_.Execute("", [&](Command& command) {
+    absl::Status executed = event_store_internal::ExecuteReadOnly(store_, [&](Command& command) {
       result = read(command);
       return result.status();
     });
-    if (!executed.ok()) return executed.status();
+    if (!executed.ok()) return executed;
     return result;
   }
 

@@ -45,6 +45,12 @@ struct TaskContext {
   // Returns the TopicDescription::topic_id of a topic of the log, or "" if there is no such topic.
   // Valid for the lifetime of the task, except in its destructor.
   std::function<std::string(const std::string& topic)> topic_id = {};
+  // The RecordView::leader_epoch of the records that are appended now, or -1 if it is unknown.
+  int32_t leader_epoch = -1;
+  // For SinkTask::Put, with one of its records: whether that record's partition contains the same
+  // key at `offset` or later, after ConnectorOptions::transform. Reads up to the first match.
+  // OutOfRange (kBelowLogStart, ActualOffset); also the errors of Consumer::Poll.
+  std::function<absl::StatusOr<bool>(const Record& record, int64_t offset)> has_key_since = {};
 };
 
 // Base class of sources and sinks, like Kafka Connect's Task. All methods except Wakeup are called
@@ -90,8 +96,8 @@ struct SourceRecords {
   // Why records could not be read correctly, by their index in `records`. They are treated like
   // records that the log rejects; see ConnectorOptions::dead_letter_topic.
   std::map<std::size_t, absl::Status> errors = {};
-  // About how many more records the source has after these, for ConnectorDescription::lag and the
-  // metrics. Unset: the source does not know.
+  // About how many more records the source has after these, for ConnectorDescription::lag and
+  // HealthReport::backlog. Unset: the source does not know.
   std::optional<int64_t> remaining = {};
 };
 
@@ -154,9 +160,9 @@ class SinkTask : public ConnectorTask {
   }
   // Returns the scheme by which the task names what it stores, which must not change when the
   // connector resumes. For targets that store no offsets and deduplicate by name. `begun` is the
-  // value that this method returned when the connector first started, "" if the task did not have
-  // the method then, and nullopt if this is the first start. The group stores the result. Called
-  // after Open.
+  // value that this method returned last, "" if the task did not have the method then, and nullopt
+  // if the connector has committed nothing yet. Called after Open. The group stores the result
+  // before the next Put.
   [[nodiscard]] virtual std::string Naming(const std::optional<std::string>& begun) {
     return begun.value_or("");
   }
@@ -267,8 +273,9 @@ struct ConnectorDescription {
 // are not topics; they hold the state that the connector needs after a restart.
 //
 // Redriven dead letters reach a sink through the separate topic `TOPIC.eventlog-redrive`, so the
-// other consumers of the original topic see no duplicates. A source's value that was split across
-// several dead letters is not reassembled; you must do that yourself.
+// other consumers of the original topic see no duplicates. The sink receives them with their
+// original topic, partition and offset, and the leader epoch -1. A source's value that was split
+// across several dead letters is not reassembled; you must do that yourself.
 class Connector {
  public:
   // Starts a connector, and returns without waiting for the external system. InvalidArgument

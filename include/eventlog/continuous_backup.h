@@ -217,6 +217,19 @@ struct StoreRestoreOptions {
 // applies retention as in a log that has been closed since the restore point.
 [[nodiscard]] absl::StatusOr<RestorePoint> RestoreFromStore(const StoreRestoreOptions& options);
 
+// Declares that a store awaits the first backup of a new log. Call it once, when you set up a
+// deployment and not when the application starts. Blocks. Fences a backup whose first upload is
+// unfinished. InvalidArgument (kInvalidOption: `store` is null); AlreadyExists: the store is
+// initialized, or has a restore point; otherwise fails like CheckStore, and with the errors of the
+// store.
+[[nodiscard]] absl::Status InitializeStore(ObjectStore* store);
+
+// Returns true if the store is initialized and no backup has used it yet, and false if it has a
+// restore point. An application that lacks its log should create one only in the first case, and
+// restore it in the second. Blocks. NotFound (kDirectoryNotFound): neither holds, so the location
+// may be wrong; otherwise fails like InitializeStore.
+[[nodiscard]] absl::StatusOr<bool> IsNewStore(ObjectStore* store);
+
 // Checked by CheckStore.
 struct StoreCheckOptions {
   // Holds the backup. Never null.

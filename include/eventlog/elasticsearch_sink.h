@@ -35,8 +35,15 @@ struct ElasticsearchSinkOptions {
 // is the document's external version, so neither a write repeated after a crash nor an older value
 // of a key changes anything. A value that the index does not accept, such as text in a numeric
 // field, is rejected (see ConnectorOptions::dead_letter_topic); other records of the same call are
-// stored before that. With `by_key`, each log needs its own index, and a new index after the log is
-// restored or a topic is recreated. The connector reports versions that are too high.
+// stored before that.
+//
+// Without `by_key`, the document ID is TOPIC-PARTITION-OFFSET-TIMESTAMP-TOPIC_ID-LEADER_EPOCH. A
+// connector that 0.2.0 began omits the last two parts for the records from before its upgrade.
+//
+// With `by_key`, the connector pauses if Elasticsearch ignores a record because of a version that
+// no record of the key in this partition reaches. Such a document comes from another log, topic or
+// partition, or from before a restore. A redriven dead letter is skipped if its key has a newer
+// record.
 [[nodiscard]] std::unique_ptr<SinkTask> ElasticsearchSink(ElasticsearchSinkOptions options);
 
 }  // namespace eventlog::inline v1

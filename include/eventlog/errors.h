@@ -74,7 +74,7 @@ enum class ErrorReason : int32_t {
   kReadOnly = 144,  // the log was opened with OpenMode::kReadOnly, or handed over to another system
 
   // Unavailable
-  kNotEnoughReplicas = 180,  // no other replica was in sync; nothing was appended
+  kNotEnoughReplicas = 180,  // too few replicas were in sync; nothing was appended
 };
 
 // These functions are thread-safe and do not block.

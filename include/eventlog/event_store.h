@@ -38,11 +38,13 @@ struct EventStoreDescription {
   std::vector<Erasure> unfinished_erasures = {};
   // The last error with which this handle or a copy has failed to save a snapshot.
   absl::Status snapshot_error = {};
-  // The unfinished erasures whose deadline has passed. Call FinishErasures.
+  // The unfinished erasures whose deadline has passed.
   std::vector<Erasure> overdue_erasures = {};
   // The earliest deadline of the unfinished erasures. Infinite past: one is from Erase. Infinite
   // future: there are none.
   absl::Time erasure_deadline = absl::InfiniteFuture();
+  // Why this process's last attempt to finish them without a call has failed. It is retrying.
+  absl::Status erasure_error = {};
 };
 
 // The result of EventStore::Hide.
@@ -99,7 +101,8 @@ class EventStore {
   // thread with no lock held. If it returns an error, nothing is stored and that error is returned.
   // `command_id` is as in EventAppendOptions. If it is known, the handler runs only so that its
   // events can be compared, and its error is ignored. Errors as Append; Aborted (kConflict) also
-  // after retry_timeout. A conflict with the handler's own expected versions is not retried.
+  // after retry_timeout. A conflict with the handler's own expected versions is not retried. A
+  // replica that is not the leader returns kNotLeader instead of a decision from its old state.
   //
   // A command that conflicts repeatedly reserves its queries, and writers whose events match them
   // wait for it. Faster writers therefore cannot starve a slow handler, or one in a guest process.
@@ -133,7 +136,8 @@ class EventStore {
   // least `position`. After RebuildView, or the start of a higher version, it waits for the rebuilt
   // view. After a restore or the start of a projection, it waits until a process has checked the
   // view, and returns the projection's error if the view is invalid. DeadlineExceeded (kTimedOut);
-  // ActualOffset is its checkpoint. It waits in real time, even with a manual clock.
+  // ActualOffset is its checkpoint. It waits in real time, even with a manual clock. If this
+  // process runs the projection as `local`, or with a database on a replica, that database counts.
   [[nodiscard]] absl::Status WaitFor(std::string_view subscription, int64_t position,
                                      absl::Duration timeout) const;
   // Asks the projection with this name to empty its view with its `reset` handler, and to apply all
@@ -149,10 +153,10 @@ class EventStore {
   [[nodiscard]] absl::Status DropView(std::string_view name, ViewDatabase* database) const;
 
   // Erases the current events of a stream or a tag, and returns the position of the notice that
-  // subscriptions receive. The events become invisible atomically. After OK, no file of the log
-  // contains them or a snapshot of them. The erased name and their command IDs remain. Blocks until
-  // the segments that have the events are rewritten; other calls continue. After an error or a
-  // crash, the next Erase or Open finishes the work. Unimplemented in a replicated log.
+  // subscriptions receive. The events become invisible atomically. After OK, no file of the log or
+  // of an in-sync replica contains them or a snapshot of them. The erased name and their command
+  // IDs remain. Blocks until the segments that have the events are rewritten; other calls continue.
+  // After an error or a crash, the log finishes the work as for Hide.
   //
   // Other events keep their positions, and the erased name can be used again. If a stream loses
   // only some events, its state is computed from the others, and its version becomes the position
@@ -165,10 +169,16 @@ class EventStore {
   // Like Erase for each, but rewrites each segment only once. Returns the position of the last
   // notice, or kStartPosition if the list is empty. The names must together fit in max_write_bytes.
   [[nodiscard]] absl::StatusOr<int64_t> EraseAll(const std::vector<Erasure>& erasures) const;
-  // Like EraseAll, but returns once the events are invisible, and leaves them in the files. Call
-  // FinishErasures within `remove_within`, which is finite and not negative. After that, Describe
-  // reports the erasures as overdue, and Open finishes them. While an erasure is unfinished, loads
-  // of all aggregates ignore the snapshots that were saved before the last erasure.
+  // Like EraseAll, but returns once the events are invisible, and leaves them in the files for up
+  // to `remove_within`, which is finite and not negative. While an erasure is unfinished, loads of
+  // all aggregates ignore the snapshots that were saved before the last erasure.
+  //
+  // Every writable log in which the store was opened removes all hidden events when a tenth of the
+  // time is left, or a minute if that is more, but not before half of it has passed. It notices the
+  // erasures of other processes within a second, and retries errors after 1 s to 1 min. It uses a
+  // temporary thread. Without background_thread or with a manual clock, RunMaintenance or a waiting
+  // Poll does the work, even if that exceeds its timeout. Log::Close interrupts it, and the next
+  // Open resumes it.
   [[nodiscard]] absl::StatusOr<HiddenEvents> Hide(const std::vector<Erasure>& erasures,
                                                   absl::Duration remove_within) const;
   // Removes all hidden events from the files, whatever their deadline, as Erase does too. Errors

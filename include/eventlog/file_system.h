@@ -39,6 +39,10 @@ class File {
   // occurs only at the end of the file; at or beyond the end it returns 0.
   [[nodiscard]] virtual absl::StatusOr<std::size_t> ReadAt(int64_t offset, absl::Span<char> to) = 0;
 
+  // Starts reading these bytes into the system's cache without waiting, so that scattered reads
+  // overlap. Returns false if they seem to be cached already. The default only returns false.
+  virtual bool Prefetch(int64_t /*offset*/, int64_t /*bytes*/) { return false; }
+
   // Writes all `pieces` one after another, starting at `offset`. The file grows as needed, and gaps
   // read as zeros. The data is durable only after SyncData. After an error any part may have been
   // written.

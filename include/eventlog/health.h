@@ -27,6 +27,13 @@ struct FailingRecord {
   friend bool operator==(const FailingRecord&, const FailingRecord&) = default;
 };
 
+// The records of a source, such as outbox rows, that are not in the log yet.
+struct SourceBacklog {
+  int64_t records = 0;                         // may be an estimate
+  absl::Time oldest = absl::InfiniteFuture();  // the timestamp of the first, if it has one
+  friend bool operator==(const SourceBacklog&, const SourceBacklog&) = default;
+};
+
 // What a runner stores about itself.
 struct HealthReport {
   // What the runner is doing. Existing values never change.
@@ -47,6 +54,8 @@ struct HealthReport {
   std::vector<FailingRecord> records = {};  // the cause of the error, if known; 20 are stored
   // For a relay, the random ID of its table. A standby with another table would never be relayed.
   std::string table_id = {};
+  // Set while a source is known to be behind. Unset if no process runs it.
+  std::optional<SourceBacklog> backlog = {};
   friend bool operator==(const HealthReport&, const HealthReport&) = default;
 };
 
@@ -73,9 +82,11 @@ std::string_view HealthStateName(HealthReport::State state);
 
 // For code that implements a runner, while its Consumer is the member of the group `report.name`.
 // Call it after every step: it is cheap, and writes only if the report differs from the stored one,
-// blocking for an fsync. A change of only the message or the tries is stored at most every 10 s.
-// kClosed keeps the stored error and records. Does nothing in a read-only log. InvalidArgument
-// (kInvalidOption); also the errors of Log::Write.
+// blocking for an fsync. A change of only the message, the tries or the backlog is stored at most
+// every 10 s. kClosed keeps the stored error and records. Does nothing in a read-only log. If the
+// calls for a running "outbox" cease for a minute, it becomes kRetrying within another minute,
+// unless the clock is manual or the owner is suspended. InvalidArgument (kInvalidOption); also the
+// errors of Log::Write.
 [[nodiscard]] absl::Status ReportHealth(Log& log, const HealthReport& report);
 
 }  // namespace eventlog::inline v1

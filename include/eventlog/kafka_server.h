@@ -85,6 +85,10 @@ struct KafkaServerOptions {
 // own thread, and more threads for requests that wait for the disk. Thread-safe, but close or move
 // it only while no other method runs.
 //
+// Start a server on every Replica, with the same listeners and security. Each is then a broker, and
+// clients follow the leader. GET /ready needs no login, and returns 200 unless the log has failed
+// or is a replica that is not in sync; /ready?role=leader also requires that it accepts writes.
+//
 // Clients receive only an error code when the disk is full or a segment is corrupt. To log the
 // cause, set LogOptions::observer and print each LogEvent::Kind::kStorageError.
 class KafkaServer {

@@ -79,15 +79,14 @@ class ManagedTopic {
   // Like a weak compare-and-swap, the condition may fail (kConflict) although it holds, because it
   // is checked in memory only. ActualOffset is then the high watermark: read up to it, and retry.
   [[nodiscard]] absl::StatusOr<int64_t> Write(const ManagedWrite& write) const;
-  // Returns OK if this log can erase records. Unimplemented for a replicated log; also the errors
-  // of Log::CheckWritable. Does not block.
+  // Returns OK if this log can erase records. Errors as Log::CheckWritable. Does not block.
   [[nodiscard]] absl::Status CheckErasable() const;
-  // Removes the records at these ascending offsets, so that after OK no file of the log contains
-  // them. Other records keep their offsets. This is not atomic: after an error or a crash, call it
-  // again with the offsets that remain, even if there are none. Blocks until the segments that have
-  // the records are rewritten; appends and reads continue. InvalidArgument (kInvalidOption: the
-  // offsets are unordered or outside the topic); also the errors of CheckErasable and
-  // Topic::Compact.
+  // Removes the records at these ascending offsets, so that after OK no file of the log or of an
+  // in-sync replica contains them. Other records keep their offsets. This is not atomic: after an
+  // error or a crash, call it again with the offsets that remain, even if there are none. Blocks
+  // until the segments that have the records are rewritten; appends and reads continue.
+  // InvalidArgument (kInvalidOption: the offsets are unordered or outside the topic); also the
+  // errors of CheckErasable and Topic::Compact.
   [[nodiscard]] absl::Status Erase(absl::Span<const int64_t> offsets) const;
 
  private:

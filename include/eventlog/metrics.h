@@ -26,8 +26,10 @@ namespace eventlog::inline v1 {
 // - eventlog_sync_duration_seconds: a histogram of the fsyncs that appends wait for.
 // - eventlog_connector_running{connector}: 1, or 0 while a Connector is retrying after an error.
 //   eventlog_connector_records_total and eventlog_connector_dead_letters_total count from the
-//   connector's start. An active outbox also has eventlog_connector_backlog, its pending rows, and
-//   eventlog_connector_backlog_age_seconds, the age of the oldest.
+//   connector's start.
+// - eventlog_connector_backlog{connector}: the pending rows of an outbox, whichever process relays
+//   them, about 10 s ago. eventlog_connector_backlog_age_seconds is the age of the oldest. Both are
+//   absent while the relay cannot count the rows; eventlog_runner_stuck is 1 then.
 // - eventlog_runner_stuck{runner,kind}: RunnerHealth::is_stuck, for the runners of all processes.
 //   eventlog_runner_state_seconds{runner,state,reason} is the age of the state, and
 //   eventlog_runner_failing_offset{runner,topic,partition} the first record that blocks a runner.
@@ -38,6 +40,9 @@ namespace eventlog::inline v1 {
 // - For a shared log: eventlog_shared_owner, 1 in the owner; eventlog_shared_guests, the number of
 //   guests that it serves; eventlog_shared_owner_available, 0 if the owner is unresponsive or no
 //   process can take over.
+// - For a replica, the fields of ReplicaSetDescription: eventlog_replica_leader, 1 in the leader;
+//   eventlog_replica_epoch; eventlog_replica_min_in_sync; eventlog_replica_degraded, 1 if there is
+//   a `problem`; eventlog_replica_in_sync{replica}; eventlog_replica_lag_seconds{replica}.
 //
 // These names never change, but more may be added. Internal topics, and partitions that have never
 // had a record, are omitted. Each metric has at most 2,000 samples. Beyond that, samples are summed

@@ -21,9 +21,9 @@ struct MysqlSourceOptions {
   std::string user = {};
   // A file whose only line is the user's password. Default: no password.
   std::string password_file = {};
-  // With a `ca_file` the server must use TLS, with a certificate for `host` from that CA. Without
-  // one, TLS is used if the server offers it. The other two fields are for a user that requires a
-  // client certificate.
+  // The server must use TLS, with a certificate for `host` from `ca_file` or, without one, from a
+  // CA of the system. Without `ca_file`, a socket, "localhost" and a loopback address are exempt.
+  // The other two fields are for a user that requires a client certificate.
   TlsOptions tls = {};
   // The tables to capture, as "database.table", where `*` matches any characters. At least one.
   std::vector<std::string> tables = {};
@@ -44,7 +44,7 @@ struct MysqlSourceOptions {
   // Accepts tables whose rows a foreign key action changes, such as ON DELETE CASCADE, although the
   // binlog lacks those changes. Otherwise a new connector fails, and an existing one warns.
   bool allow_cascades = false;
-  // Never uses TLS. For a server whose certificate the client library rejects.
+  // Never uses TLS: anyone on the network can read and alter the changes.
   bool insecure_plaintext = false;
 };
 
@@ -65,6 +65,9 @@ struct MysqlSourceOptions {
 // - Text types, ENUM, SET, UUID, INET4, INET6, TIME, JSON: a string, as the server prints it.
 // - DATE: "2026-12-21". DATETIME: "2026-12-21T09:30:00.5". TIMESTAMP: "2026-12-21T09:30:00Z" (UTC).
 // - Binary types, BLOB, GEOMETRY, VECTOR: a base64 string.
+//
+// Without `ca_file`, libmariadb 3.4 also trusts a certificate that MariaDB 11.4 has generated for
+// itself, if the server proves it with the user's password.
 //
 // MariaDB's binlog does not distinguish UUID, INET4 and INET6 columns from binary columns, so the
 // source queries the server for their types. If a table was created and then dropped or renamed

@@ -37,7 +37,8 @@ struct ProjectionOptions {
   // be repeated after an error or a crash. Required, unless `apply_page` is set.
   std::function<absl::Status(const EventView& event, WriteBatch& batch)> apply = {};
   // Like `apply`, but deletes what was derived from erased events. It is never skipped. Not set:
-  // the projection stops at an erasure, so that no view keeps erased data unnoticed.
+  // the projection stops at an erasure, so that no view keeps erased data unnoticed. Until
+  // ViewDatabase::Purge succeeds afterwards, the projection continues in the state kRetrying.
   std::function<absl::Status(const Erasure& erasure, WriteBatch& batch)> erase = {};
   // Stores the checkpoint in the transactions that update the view. Default: the log stores it.
   std::shared_ptr<ViewDatabase> database = {};
@@ -63,6 +64,10 @@ struct ProjectionOptions {
   // Like `apply`, for the events of a transaction at once. After an error they are passed again,
   // one at a time.
   std::function<absl::Status(absl::Span<const EventView> page, WriteBatch& batch)> apply_page = {};
+  // True: `database` belongs to this process alone, so the projection runs on every replica, also
+  // on a follower. The log stores nothing about it, so the CLI does not show it, only a new version
+  // rebuilds it, and it can use neither `batch` nor `dead_letter_topic`. Default false.
+  bool local = false;
 };
 
 // The status of a projection.

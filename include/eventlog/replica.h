@@ -12,7 +12,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "eventlog/eventlog.h"  // IWYU pragma: export
+#include "eventlog/eventlog.h"             // IWYU pragma: export
+#include "eventlog/replica_description.h"  // IWYU pragma: export
 
 namespace eventlog::inline v1 {
 namespace internal {
@@ -54,13 +55,16 @@ class Transport {
 //
 // Leadership is a lease that the leader renews in this value, by its own clock; an implementation
 // needs no notion of time. Implementations must be thread-safe, may block for a few seconds, and
-// must outlive every Replica that uses them. If the value is lost, the leader stores it again.
+// must outlive every Replica that uses them. If the value is lost, the replicas restore it.
 class Coordinator {
  public:
   // The stored value and its version.
   struct Entry {
     std::string value = {};
     int64_t version = 0;  // increases with each change; 0: nothing has been stored yet
+    // Set it if the store may have lost changes since the value was stored, as in the failover of a
+    // database. A replica then replaces the value only after comparing its log with the others'.
+    bool may_be_rolled_back = false;
   };
 
   virtual ~Coordinator() = default;
@@ -80,7 +84,7 @@ struct ReplicaOptions {
   // The transport to the other replicas. Never null.
   Transport* transport = nullptr;
   // The address on which this replica listens and others reach it, in the transport's format:
-  // "10.0.0.2:7000". Empty: no replica can follow it.
+  // "10.0.0.2:7000". Empty: no replica can follow it, so it never replaces another leader.
   std::string address = {};
   // The address of the leader to follow until Promote. Empty: this replica leads, or the
   // coordinator determines the leader.
@@ -89,8 +93,10 @@ struct ReplicaOptions {
   // is manual.
   Coordinator* coordinator = nullptr;
   // How long a replica may be unresponsive. After that it leaves the in-sync replicas (ISR),
-  // appends stop waiting for it, and an unresponsive leader is replaced. Must be the same for all
-  // replicas of a log. Default 10 s; 100 ms to 1 h.
+  // appends stop waiting for it, and an unresponsive leader is replaced. If no follower responds,
+  // they have half as long again to take over. A follower may lag behind another for a tenth of
+  // this time, but at least 100 ms. Must be the same for all replicas of a log. Default 10 s;
+  // 100 ms to 1 h.
   absl::Duration replica_lag_time_max = absl::Seconds(10);
   // Limits the rate at which this replica reads from the leader while it copies a log, so that the
   // leader can serve other work. 0: no limit. Default 0; 0 or more.
@@ -107,17 +113,22 @@ struct ReplicaOptions {
 //
 // An append returns when all in-sync replicas have the record on disk, regardless of the topic's
 // durability. Consumers see it only from then on, so they never read a record that a failover would
-// lose. Durability::kReplicated requires a second in-sync replica: the append waits up to
-// replica_lag_time_max for one, and then returns Unavailable (kNotEnoughReplicas: nothing was
-// appended). DeadlineExceeded (kTimedOut): leadership was lost during the call, and the record may
-// or may not exist.
+// lose. DeadlineExceeded (kTimedOut): leadership was lost during the call, and the record may or
+// may not exist.
+//
+// With a coordinator, writes require a minimum of in-sync replicas, which becomes 2 once three are
+// in sync. If fewer respond for replica_lag_time_max, the leader acts like a follower until more
+// do. A topic can require more, with Durability::kReplicated (2) or Kafka's min.insync.replicas: an
+// append waits up to replica_lag_time_max for them, and then returns Unavailable
+// (kNotEnoughReplicas: nothing was appended).
 //
 // A follower supports all reads. Calls that change the log return FailedPrecondition (kNotLeader).
 // Handles that were opened on a follower keep working when it becomes the leader.
 class Replica {
  public:
   // Opens the log and starts leading or following. An empty directory becomes a copy of the
-  // leader's log. Does not wait for other replicas. Blocks on the disk. InvalidArgument
+  // leader's log. A standalone log loses its open Kafka transactions. Does not wait for other
+  // replicas. Blocks on the disk. InvalidArgument
   // (kInvalidOption: including a repairing recovery_mode); FailedPrecondition: it would be the
   // leader, but its copy of the log is incomplete; errors of Log::Open, Transport::Serve and
   // Transport::CheckReachable.
@@ -129,8 +140,8 @@ class Replica {
   Replica& operator=(Replica&&) noexcept;
 
   // Returns the log, which is used like any other. It lives as long as this replica, even if the
-  // replica is moved. Closing it ends replication and gives up leadership. Another replica then
-  // leads within about a fifth of ReplicaOptions::replica_lag_time_max.
+  // replica is moved. Closing it ends replication and gives up leadership, which another in-sync
+  // replica then claims immediately.
   Log& log() & ABSL_ATTRIBUTE_LIFETIME_BOUND;
 
   // Waits until this replica is the leader. Call it before the service starts using the log.
@@ -145,6 +156,31 @@ class Replica {
   // leader; the copy of the log is incomplete). Blocks on the disk.
   [[nodiscard]] absl::Status Promote();
 
+  // The next four methods block until the leadership record has changed. They fail with the
+  // coordinator's errors, and with FailedPrecondition (kClosed; kNotLeader: except ForceLeadership,
+  // call them on the leader; there is no coordinator, which only RemoveMember does not need).
+  //
+  // Finishes the writes in progress, and returns once an in-sync follower has been elected.
+  // FailedPrecondition: there is none.
+  [[nodiscard]] absl::Status StepDown();
+  // Changes the minimum of in-sync replicas. With 1, the loss of the leader's disk can lose
+  // acknowledged records. InvalidArgument (kInvalidOption): more than are in sync, or 1 while three
+  // are.
+  [[nodiscard]] absl::Status SetMinInSync(int32_t count);
+  // Forgets a member that has stopped for good, whose directory can then never rejoin. Until then,
+  // the set is degraded, and compaction keeps all tombstones. A new replica at the same address
+  // replaces a member without this call. NotFound; FailedPrecondition: it is running, or needed for
+  // the minimum of in-sync replicas.
+  [[nodiscard]] absl::Status RemoveMember(std::string_view name);
+  // Makes this replica the leader after all in-sync replicas are lost. **The records that only they
+  // had are lost too**, and a replica that returns with such records stops with kWrongLog. Lowers
+  // the minimum of in-sync replicas to the number that can be reached. Takes half of
+  // replica_lag_time_max. FailedPrecondition: there is a leader, or a more complete replica can be
+  // reached; the message names it.
+  [[nodiscard]] absl::Status ForceLeadership();
+
+  // Returns the members and their state. May wait for an fsync, but not for the network.
+  ReplicaSetDescription Describe() const;
   // Returns the leader's address, or an empty string if it is unknown. May wait for an fsync, but
   // not for the network. An application on a follower can redirect its clients there.
   std::string leader() const;

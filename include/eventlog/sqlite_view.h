@@ -14,6 +14,10 @@ namespace eventlog::inline v1 {
 // update the view through `connection`. If they commit, their changes are rolled back, for which it
 // uses the connection's commit hook. Nothing else may use the connection until the projection is
 // closed. Give it a busy timeout if others write the database.
+//
+// For erasures, it turns on `secure_delete`, and truncates the WAL or the rollback journal. That
+// waits for readers for the busy timeout, but at most 100 ms, and is retried. SQLite can still keep
+// stray copies of rows that it has moved between pages, until a VACUUM.
 [[nodiscard]] std::shared_ptr<ViewDatabase> SqliteView(sqlite3* connection);
 
 }  // namespace eventlog::inline v1

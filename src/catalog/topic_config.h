@@ -80,6 +80,8 @@ ConfigPairs ToConfigPairs(const TopicConfig& config);
 // duplicated, or `partitions` is out of range.
 absl::StatusOr<TopicConfig> FromConfigPairs(int32_t partitions, const ConfigPairs& pairs);
 
+// Returns Kafka's min.insync.replicas, which is 1 unless it is set.
+int32_t MinInSyncReplicas(const TopicConfig& config);
 // Returns TopicConfig::managed of stored configs.
 bool IsManaged(const ConfigPairs& pairs);
 

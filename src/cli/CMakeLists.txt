@@ -48,6 +48,15 @@ set(pipeline eventlog_no_pipeline)
 if(TARGET eventlog_pipeline)
   set(pipeline eventlog_pipeline)
 endif()
+eventlog_component(no_etcd SOURCES no_etcd.cc)
+eventlog_component(no_postgres SOURCES no_postgres.cc)
+set(coordinators eventlog_no_etcd eventlog_no_postgres)
+if(TARGET eventlog_coordination_etcd)
+  list(TRANSFORM coordinators REPLACE no_etcd coordination_etcd)
+endif()
+if(TARGET eventlog_postgres)
+  list(TRANSFORM coordinators REPLACE no_postgres postgres)
+endif()
 eventlog_component(no_mirror PRIVATE eventlog_cli SOURCES no_mirror.cc)
 set(mirror eventlog_no_mirror)
 if(TARGET eventlog_kafka_client)
@@ -64,9 +73,10 @@ target_compile_definitions(eventlog_tool PRIVATE EVENTLOG_VERSION="${PROJECT_VER
 if(EVENTLOG_BUILD_KAFKA)
   target_sources(eventlog_tool PRIVATE
     command_line_connect.cc command_line_serve.cc connect_command.cc connectors.cc
-    console_command.cc serve_command.cc)
+    console_command.cc replica_change_command.cc serve_command.cc served_replica.cc)
   target_link_libraries(eventlog_tool PRIVATE
-    eventlog::kafka eventlog::connect eventlog_net ${pipeline})
+    eventlog::kafka eventlog::connect eventlog_net eventlog_replication_tcp ${pipeline}
+    ${coordinators})
   target_compile_definitions(eventlog_tool PRIVATE EVENTLOG_HAS_KAFKA)
 endif()
 target_compile_options(eventlog_tool PRIVATE -fexceptions)  # for CLI11
@@ -74,13 +84,13 @@ eventlog_unity(eventlog_tool)
 
 # A statically linked CLI for `./dev release`, which runs on any Linux with this CPU architecture.
 # It omits the connectors and librdkafka, because most of their libraries cannot be linked
-# statically. It has S3 for backups only with a libcurl that packages/static_curl has built.
+# statically. It has S3 and etcd only with a libcurl that packages/static_curl has built.
 set(EVENTLOG_STATIC_CURL "" CACHE FILEPATH "libcurl.a for the statically linked CLI")
-set(omitted pipeline|mirror)
-set(replacements eventlog_no_pipeline)
+set(omitted pipeline|mirror|postgres)
+set(replacements eventlog_no_pipeline eventlog_no_postgres)
 if(NOT EXISTS "${EVENTLOG_STATIC_CURL}")
-  string(APPEND omitted |http_sinks)
-  list(APPEND replacements eventlog_no_s3_store)
+  string(APPEND omitted |http_sinks|etcd)
+  list(APPEND replacements eventlog_no_s3_store eventlog_no_etcd)
 endif()
 add_executable(eventlog_static EXCLUDE_FROM_ALL
   $<TARGET_OBJECTS:eventlog_tool> static_program.cc)

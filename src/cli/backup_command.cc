@@ -34,7 +34,7 @@ using Ends = std::map<std::pair<int32_t, int32_t>, int64_t>;
 // Returns the end offset of each partition of the backup in `directory`.
 absl::StatusOr<Ends> EndsOf(const std::string& directory) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto log,
-                            inspect::StoredLog::Read(FileSystem::Posix(), directory));
+                            inspect::StoredLog::ReadOnce(FileSystem::Posix(), directory));
   Ends ends;
   for (const internal::CatalogTopic* const topic : log.Topics()) {
     for (int32_t number = 0; number < topic->partitions; ++number) {

@@ -1,4 +1,4 @@
-// The options and help texts of backup, backup-status and restore.
+// The options and help texts of backup, backup-init, backup-status and restore.
 #include "backup/source.h"
 #include "cli/command_line.h"
 #include "cli/commands.h"
@@ -98,6 +98,20 @@ void AddBackup(CLI::App* app, Action* action) {
   AddNoProgress(sub, &command.progress);
 }
 
+void AddBackupInit(CLI::App* app, Action* action) {
+  static BackupInitCommand command;
+  CLI::App* sub = AddCommand(
+      app, "backup-init", "Declare that the store of a continuous backup is new",
+      "Until the first backup, `restore --if-missing` then succeeds without restoring a log.\n"
+      "Run it once, before the first deployment. It fails if the store is initialized or has a\n"
+      "restore point. For an encrypted backup, pass its --key-file.\n"
+      "Examples:\n"
+      "  eventlog backup-init s3://bucket/shop",
+      RunBackupInit, &command, action);
+  sub->add_option("STORE", command.location, "Directory, or s3://BUCKET/PREFIX")->required();
+  AddStoreOptions(sub, &command.store);
+}
+
 void AddBackupStatus(CLI::App* app, Action* action) {
   static BackupStatusCommand command;
   CLI::App* sub = AddCommand(
@@ -142,9 +156,9 @@ void AddRestore(CLI::App* app, Action* action) {
   CLI::Option* resume =
       sub->add_flag("--resume", command.resume,
                     "Fence the running backup, and let only the restored log continue it");
-  CLI::Option* if_missing =
-      sub->add_flag("--if-missing", command.if_missing,
-                    "Do nothing and exit with 0 if DIR has a log, or the store is empty");
+  CLI::Option* if_missing = sub->add_flag(
+      "--if-missing", command.if_missing,
+      "Do nothing and exit with 0 if DIR has a log, or the store is new (see backup-init)");
   AddText(sub, "--topic", "NAME", &command.topic,
           "Add only this topic to the log in DIR, which lacks it")
       ->excludes(resume)
@@ -162,6 +176,7 @@ void AddRestore(CLI::App* app, Action* action) {
 
 void AddBackupCommands(CLI::App* app, Action* action) {
   AddBackup(app, action);
+  AddBackupInit(app, action);
   AddBackupStatus(app, action);
   AddRestore(app, action);
 }

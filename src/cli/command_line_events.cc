@@ -77,7 +77,7 @@ void AddEventsErase(CLI::App* events, Action* action) {
   AddRepeatedName(sub, "--stream", &command.streams, "Erase this stream; can be repeated");
   AddRepeatedName(sub, "--tag", &command.tags, "Erase the events with this tag; can be repeated");
   sub->add_option("--within", command.within,
-                  "Only hide the events, until `finish-erasures` runs within this time")
+                  "Hide the events; the application removes them within this time")
       ->check(NotEmpty())
       ->type_name("DURATION");
   sub->add_flag("--dry-run", command.dry_run, "Only count the events");

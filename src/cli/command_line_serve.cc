@@ -57,6 +57,28 @@ void AddSecurityOptions(CLI::App* sub, ServeCommand* command) {
   AddAllowLocalUsers(sub, &command->allow_local_users);
 }
 
+void AddReplicaOptions(CLI::App* sub, ServeCommand* command) {
+  CLI::Option* const set =
+      sub->add_option("--replica-set", command->replica_set,
+                      "Replicate the log with the servers that have this name and coordinator")
+          ->type_name("NAME")
+          ->excludes("--memory", "--shared", "--read-only");
+  const auto add = [&](const char* name, std::string* value, const char* type, const char* help) {
+    return sub->add_option(name, *value, help)->check(NotEmpty())->type_name(type)->needs(set);
+  };
+  set->check(NotEmpty());
+  set->needs(add("--coordinator", &command->coordinator, "URL",
+                 "Where the replicas elect their leader: postgresql://USER@HOST/DATABASE, or etcd "
+                 "endpoints separated by commas, with etcdctl's environment variables for TLS and "
+                 "the login"));
+  set->needs(add("--replica-listen", &command->replica_listen, "ADDRESS:PORT",
+                 "Address on which other replicas reach this one"));
+  add("--replica-advertise", &command->replica_advertise, "HOST:PORT",
+      "Address to advertise to other replicas (default: --replica-listen)");
+  add("--replica-ca", &command->replica_ca, "FILE",
+      "CA certificate for verifying replicas, which present their --tls-certificate");
+}
+
 }  // namespace
 
 void AddConsole(CLI::App* app, Action* action) {
@@ -144,6 +166,7 @@ void AddServe(CLI::App* app, std::vector<std::string> words, Action* action) {
       ->allow_extra_args(false)
       ->type_name("HOST:PORT");
   AddSecurityOptions(sub, &command);
+  AddReplicaOptions(sub, &command);
 }
 
 }  // namespace eventlog::inline v1::cli

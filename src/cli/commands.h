@@ -69,6 +69,19 @@ struct ReplicaStatusCommand {
 };
 absl::StatusOr<int> RunReplicaStatus(const ReplicaStatusCommand& command, Output* output);
 
+// A request to a running replica.
+struct ReplicaChangeCommand {
+  std::string address = {};
+  int32_t count = 0;        // for `min-in-sync`
+  std::string member = {};  // for `remove`
+  TlsOptions tls = {};
+  bool insecure_plaintext = false;
+};
+absl::StatusOr<int> RunStepDown(const ReplicaChangeCommand& command, Output* output);
+absl::StatusOr<int> RunMinInSync(const ReplicaChangeCommand& command, Output* output);
+absl::StatusOr<int> RunRemoveReplica(const ReplicaChangeCommand& command, Output* output);
+absl::StatusOr<int> RunForceLead(const ReplicaChangeCommand& command, Output* output);
+
 struct QueueCommand {
   std::string directory = {};
   std::string queue = {};  // The queue name. If it is empty, `queue describe` shows all queues.
@@ -235,11 +248,17 @@ struct BackupCommand {
 absl::StatusOr<int> RunBackup(const BackupCommand& command, Output* output);
 absl::StatusOr<int> RunStoreBackup(const BackupCommand& command, Output* output);
 
+struct BackupInitCommand {
+  std::string location = {};
+  StoreArguments store = {};
+};
+absl::StatusOr<int> RunBackupInit(const BackupInitCommand& command, Output* output);
+
 struct RestoreCommand {
   std::string backup = {};
   std::string directory = {};
   bool progress = true;
-  bool if_missing = false;  // succeeds without a change if the log exists, or the store is empty
+  bool if_missing = false;  // succeeds without a change if the log exists, or the store is new
   // Only for a store:
   StoreArguments store = {};
   std::string topic = {};      // see StoreRestoreOptions::topic
@@ -358,7 +377,12 @@ struct ServeCommand {
   // Topics that accept records over HTTP, each as "name" or "name:token_file".
   std::vector<std::string> http_topics = {};
   std::string pipeline_file = {};
-  bool check = false;  // test the connectors' external systems instead of serving
+  bool check = false;            // test the connectors' external systems instead of serving
+  std::string replica_set = {};  // empty: the log is not replicated
+  std::string replica_listen = {};
+  std::string replica_advertise = {};
+  std::string replica_ca = {};
+  std::string coordinator = {};  // a URL
 };
 absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output);
 

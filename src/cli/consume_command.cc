@@ -70,6 +70,7 @@ absl::Status SeekToOffset(int64_t offset, Consumer* consumer) {
 absl::StatusOr<Consumer> MakeConsumer(const ConsumeCommand& command, Log* log) {
   ConsumerOptions options;
   options.group = command.group;
+  options.max_poll_records = 10'000;  // the commit of each poll waits for an fsync
   options.isolation_level = command.isolation_level;
   if (command.partition.has_value()) {
     for (const std::string& topic : command.topics) {

@@ -1,8 +1,9 @@
 #include "cli/event_json.h"
 
-#include <map>
+#include <algorithm>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "base/text.h"
@@ -51,19 +52,23 @@ void AppendEvent(const ArchivedEvent& archived, std::string* to) {
 // Decodes the members of an object one by one, and keeps the first error.
 class EntryMembers {
  public:
-  explicit EntryMembers(std::string_view object) {
-    for (const auto& [name, value] : text::JsonMembers(object)) {
-      if (!members_.emplace(text::StringOf(name), value).second) {
-        Fail(fmt::format("the member {} appears twice", name));
-      }
-    }
+  explicit EntryMembers(const text::RawMembers& members) {
+    members_.reserve(members.size());
+    for (const auto& [name, value] : members) members_.push_back({text::StringOf(name), value});
   }
 
-  bool Has(const char* name) const { return members_.contains(name); }
+  bool Has(std::string_view name) const {
+    return std::ranges::find(members_, name, &Member::name) != members_.end();
+  }
   // Returns an empty text if the member is missing or null.
-  std::string_view Take(const char* name) {
-    const auto node = members_.extract(name);
-    return node.empty() || node.mapped() == "null" ? std::string_view() : node.mapped();
+  std::string_view Take(std::string_view name) {
+    std::string_view value;
+    for (Member& member : members_) {
+      if (member.name != name) continue;
+      if (!value.empty()) Fail(fmt::format("the member \"{}\" appears twice", name));
+      value = std::exchange(member.value, {});
+    }
+    return value == "null" ? std::string_view() : value;
   }
   std::string Bytes(const char* name) { return Decode(name, Take(name)); }
   std::string Name(const char* name) {
@@ -111,12 +116,21 @@ class EntryMembers {
                                           : text::IntegerFromJson("time", time, INT64_MAX)));
   }
   absl::Status Finish() {
-    if (!members_.empty()) Fail(fmt::format("unexpected member \"{}\"", members_.begin()->first));
+    for (const Member& member : members_) {
+      if (member.value.empty()) continue;
+      Fail(fmt::format("unexpected member \"{}\"", member.name));
+      break;
+    }
     return status_;
   }
   void Fail(const std::string& why) { status_.Update(absl::InvalidArgumentError(why)); }
 
  private:
+  struct Member {
+    std::string name;
+    std::string_view value;  // empty once it is taken
+  };
+
   template <typename T>
   T Value(absl::StatusOr<T> result) {
     status_.Update(result.status());
@@ -126,7 +140,7 @@ class EntryMembers {
     return json.empty() ? "" : Value(text::BytesFromJson(name, json)).value_or("");
   }
 
-  std::map<std::string, std::string_view> members_;
+  std::vector<Member> members_;
   absl::Status status_;
 };
 
@@ -181,10 +195,12 @@ void AppendEntry(const ArchiveEntry& entry, std::string* to) {
 }
 
 absl::StatusOr<ArchiveEntry> EntryFromJson(std::string_view line) {
-  EVENTLOG_RETURN_IF_ERROR(text::CheckJson("invalid JSON", line));
-  line = text::WithoutBlanks(line);
-  if (!line.starts_with('{')) return absl::InvalidArgumentError("expected a JSON object");
-  EntryMembers members(line);
+  text::RawMembers raw;
+  EVENTLOG_RETURN_IF_ERROR(text::CheckJson("invalid JSON", line, &raw));
+  if (!text::WithoutBlanks(line).starts_with('{')) {
+    return absl::InvalidArgumentError("expected a JSON object");
+  }
+  EntryMembers members(raw);
   ArchiveEntry entry = {members.Number("position"), members.Time()};
   if (members.Has("export")) {
     if (members.Number("export") != kExportVersion) members.Fail("a newer version has written it");

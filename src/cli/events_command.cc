@@ -197,7 +197,8 @@ absl::StatusOr<int> RunEventsErase(const EventsEraseCommand& command, Output* ou
   EVENTLOG_RETURN_IF_ERROR(opened.log.Close());
   return PrintReport(command.within.empty()
                          ? fmt::format("{} erased\n", hidden.events)
-                         : fmt::format("{} hidden; run eventlog events finish-erasures within {}\n",
+                         : fmt::format("{} hidden; unless an application has the store open, run "
+                                       "eventlog events finish-erasures within {}\n",
                                        hidden.events, command.within),
                      output);
 }

@@ -111,7 +111,7 @@ absl::StatusOr<int> RunGroupList(const GroupCommand& command, Output* output) {
 
 absl::StatusOr<int> RunGroupDescribe(const GroupCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const inspect::StoredLog log,
-                            inspect::StoredLog::Read(FileSystem::Posix(), command.directory));
+                            inspect::StoredLog::ReadOnce(FileSystem::Posix(), command.directory));
   EVENTLOG_ASSIGN_OR_RETURN(const auto groups, log.ReadGroups());
   if (!command.group.empty() && !groups.contains(command.group)) {
     return internal::MakeError(ErrorReason::kUnknownGroup,

@@ -16,6 +16,8 @@
 namespace eventlog::inline v1::cli {
 namespace {
 
+constexpr absl::Duration kLockTimeout = absl::Milliseconds(500);
+
 // Returns PermissionDenied if root would create a log in a directory of another user.
 absl::Status CheckMayCreate(const LogOptions& options) {
   const bool creates_in_directory =
@@ -58,7 +60,7 @@ Observer NotingHeldBack(Observer observer) {
 }  // namespace
 
 absl::StatusOr<Log> OpenLog(LogOptions options, LogAccess log_access) {
-  options.lock_timeout = absl::Milliseconds(500);
+  options.lock_timeout = kLockTimeout;
   options.observer = NotingHeldBack(std::move(options.observer));
   EVENTLOG_RETURN_IF_ERROR(CheckMayCreate(options));
   EVENTLOG_ASSIGN_OR_RETURN(Log log, log_access == LogAccess::kShared
@@ -79,14 +81,21 @@ absl::StatusOr<Log> OpenExistingLog(const std::string& directory) {
       {.directory = directory, .open_mode = OpenMode::kExisting, .observer = note_erasure});
 }
 
-absl::StatusOr<Log> OpenToRun(LogOptions options) {
+absl::StatusOr<LogOptions> OptionsToRun(LogOptions options) {
+  using enum LogEvent::Kind;
+  static constexpr LogEvent::Kind kNoted[] = {
+      kPoisoned, kStorageError, kUnreadDeleted, kRetentionHeld, kErasureIncomplete,
+      kOneCopy,  kLeader,       kFollower,      kInSyncChanged, kReplicaError};
   options.observer = [](const LogEvent& event) {
-    if (event.kind == LogEvent::Kind::kPoisoned || event.kind == LogEvent::Kind::kStorageError ||
-        event.kind == LogEvent::Kind::kUnreadDeleted ||
-        event.kind == LogEvent::Kind::kRetentionHeld) {
-      Note(std::string(event.message));
-    }
+    if (std::ranges::count(kNoted, event.kind) > 0) Note(std::string(event.message));
   };
+  options.lock_timeout = kLockTimeout;
+  EVENTLOG_RETURN_IF_ERROR(CheckMayCreate(options));
+  return options;
+}
+
+absl::StatusOr<Log> OpenToRun(LogOptions options) {
+  EVENTLOG_ASSIGN_OR_RETURN(options, OptionsToRun(std::move(options)));
   return OpenLog(std::move(options), LogAccess::kExclusive);
 }
 

@@ -25,6 +25,8 @@ absl::StatusOr<Log> OpenExistingLog(const std::string& directory);
 // Opens a log for a long-running command, which prints storage errors. It is shared only with
 // `options.shared`.
 absl::StatusOr<Log> OpenToRun(LogOptions options);
+// Returns the options with which OpenToRun would open the log, or the error of its checks.
+absl::StatusOr<LogOptions> OptionsToRun(LogOptions options);
 // Like OpenToRun, for a command that becomes the owner of a shared log. It keeps the current
 // owner's size limits if they are above the defaults, because the application relies on them.
 absl::StatusOr<Log> OpenToOwn(const std::string& directory, int64_t max_record_bytes);

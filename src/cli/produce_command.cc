@@ -1,4 +1,5 @@
 #include <errno.h>
+#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -30,9 +31,10 @@ namespace {
 constexpr std::size_t kReadBytes = 256 << 10;
 // Once this many bytes of input are buffered, they are appended before more input is read.
 constexpr std::size_t kGatherBytes = 1 << 20;
-constexpr std::ptrdiff_t kGatherLines = 1000;
-constexpr std::size_t kAppendLines = 1000;
+constexpr std::ptrdiff_t kGatherLines = 10'000;
+constexpr std::size_t kAppendLines = 10'000;  // each append waits for an fsync
 constexpr std::size_t kAppendBytes = 4 << 20;
+constexpr std::size_t kMinSegmentBytes = 64 << 10;
 
 // Expands the escapes \n, \t and \\ in the value of --key-delimiter. Any other backslash is kept
 // unchanged.
@@ -68,14 +70,17 @@ struct Input {
 // Reads an input file or standard input, and appends its records to the topic.
 class InputProducer {
  public:
-  InputProducer(const ProduceCommand& command, const Topic& topic, std::vector<Header> headers,
-                std::optional<absl::Time> timestamp, Output* output)
+  InputProducer(const ProduceCommand& command, const Log& log, const Topic& topic,
+                std::vector<Header> headers, std::optional<absl::Time> timestamp, Output* output)
       : command_(command),
+        log_(log),
         topic_(topic),
         delimiter_(ParseDelimiter(command.key_delimiter)),
         headers_(std::move(headers)),
         timestamp_(timestamp),
-        output_(output) {}
+        output_(output) {
+    for (const std::string& header : command.headers) header_bytes_ += header.size();
+  }
 
   absl::Status Run(const Input& input) {
     name_ = input.name;
@@ -108,8 +113,7 @@ class InputProducer {
       const absl::Status decoded = decoder->Decode(read_bytes == 0, had_bytes, &input_);
       if (!decoded.ok()) return internal::Annotate(decoded, InputName());
       if (read_bytes == 0) return false;
-      lines +=
-          std::count(input_.begin() + static_cast<std::ptrdiff_t>(had_bytes), input_.end(), '\n');
+      for (std::size_t at = had_bytes; (at = input_.find('\n', at)) != input_.npos; ++at) ++lines;
     } while (lines < kGatherLines && input_.size() < kGatherBytes && WaitUntilReady(fd, POLLIN, 0));
     return true;
   }
@@ -120,7 +124,7 @@ class InputProducer {
     for (;;) {
       const auto text = splitter->Next(all, &left);
       if (text.ok() && !text->has_value()) break;
-      if (text.ok() && record_bytes_ + (*text)->size() > kAppendBytes) {
+      if (text.ok() && !FitsOneAppend(record_bytes_ + (*text)->size() + header_bytes_)) {
         EVENTLOG_RETURN_IF_ERROR(AppendRecords());
       }
       absl::Status added = text.status();
@@ -130,12 +134,24 @@ class InputProducer {
         return AtLine(added, splitter->line(), "later lines were not");
       }
       lines_.push_back(splitter->line());
-      record_bytes_ += (*text)->size();
+      record_bytes_ += (*text)->size() + header_bytes_;
       if (records_.size() >= kAppendLines) EVENTLOG_RETURN_IF_ERROR(AppendRecords());
     }
     EVENTLOG_RETURN_IF_ERROR(AppendRecords());
     input_.erase(0, input_.size() - left.size());
     return absl::OkStatus();
+  }
+
+  // A large append goes into one segment, so it must not exceed the topic's segment size. That is
+  // looked up only when it matters, because a guest must read the topic to describe it.
+  bool FitsOneAppend(std::size_t bytes) {
+    if (bytes <= kMinSegmentBytes) return true;
+    if (segment_bytes_ == 0) {
+      const auto described = log_.DescribeTopic(command_.topic);
+      segment_bytes_ = described.ok() ? static_cast<std::size_t>(described->options.segment_bytes)
+                                      : kMinSegmentBytes;
+    }
+    return bytes <= std::min(kAppendBytes, segment_bytes_);
   }
 
   absl::Status Add(std::string_view line) {
@@ -221,24 +237,30 @@ class InputProducer {
 
   absl::Status PrintOffsets() {
     if (!command_.print_offsets) return absl::OkStatus();
+    // A pipe takes PIPE_BUF bytes atomically, so its reader sees no partial line after a kill.
+    constexpr std::size_t kMaxLineBytes = 32;
+    std::string lines;
     for (const RecordMetadata& record : metadata_) {
-      absl::Status printed =
-          output_->Append(fmt::format("{} {}\n", record.partition, record.offset));
-      if (printed.ok()) printed = output_->Flush();
+      lines += fmt::format("{} {}\n", record.partition, record.offset);
+      if (lines.size() + kMaxLineBytes <= PIPE_BUF && &record != &metadata_.back()) continue;
       // If the offsets cannot be printed, continue to append records anyway. Output remembers the
       // error, and the CLI reports it on exit.
-      if (!printed.ok()) break;
+      if (!output_->Append(lines).ok() || !output_->Flush().ok()) break;
+      lines.clear();
     }
     return absl::OkStatus();
   }
 
   const ProduceCommand& command_;
+  const Log& log_;
   const Topic& topic_;
   const std::string delimiter_;
   const std::vector<Header> headers_;
   const std::optional<absl::Time> timestamp_;
   Output* const output_;
-  std::string name_;  // input file name
+  std::size_t header_bytes_ = 0;
+  std::size_t segment_bytes_ = 0;  // 0: not looked up yet
+  std::string name_;               // input file name
   bool has_warned_about_bytes_ = false;
   bool has_warned_about_crlf_ = false;
   bool has_warned_about_unit_ = false;
@@ -291,7 +313,7 @@ absl::StatusOr<int> RunProduce(const ProduceCommand& command, Output* output) {
   WaitUntilReady(inputs.front().fd, POLLIN);
   EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenForCopies(command.directory, OpenMode::kCreateIfMissing));
   EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, log.OpenTopic(command.topic, options));
-  InputProducer producer(command, topic, std::move(headers), timestamp, output);
+  InputProducer producer(command, log, topic, std::move(headers), timestamp, output);
   const absl::Status status = ProduceAll(inputs, &producer);
   const absl::Status closed = log.Close();
   if (absl::IsInvalidArgument(status)) {

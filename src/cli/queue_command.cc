@@ -94,7 +94,7 @@ absl::StatusOr<int> RunQueueList(const QueueCommand& command, Output* output) {
 
 absl::StatusOr<int> RunQueueDescribe(const QueueCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const StoredLog log,
-                            StoredLog::Read(FileSystem::Posix(), command.directory));
+                            StoredLog::ReadOnce(FileSystem::Posix(), command.directory));
   EVENTLOG_ASSIGN_OR_RETURN(const auto queues, ReadQueues(log, command));
   nlohmann::ordered_json all = nlohmann::ordered_json::array();
   for (const auto& [queue, states] : queues) {

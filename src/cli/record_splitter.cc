@@ -36,7 +36,8 @@ absl::StatusOr<RecordText> RecordSplitter::NextLine(bool all, std::string_view* 
   seen_bytes_ = 0;
   line_ = next_line_;
   const std::string_view line = input->substr(0, end);
-  Take(std::min(line.size() + 1, input->size()), input);
+  input->remove_prefix(std::min(line.size() + 1, input->size()));
+  if (end != std::string_view::npos) ++next_line_;
   return RecordText(line);
 }
 

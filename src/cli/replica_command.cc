@@ -21,7 +21,9 @@ absl::StatusOr<int> RunReplicaStatus(const ReplicaStatusCommand& command, Output
   const auto json = [&] {
     return ToJson(*report).dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
   };
-  return PrintReport(command.json ? json() + "\n" : ToText(*report), output);
+  const std::string text = command.json ? json() + "\n" : ToText(*report) + MembersText(*report);
+  EVENTLOG_RETURN_IF_ERROR(PrintReport(text, output));
+  return DegradationOf(*report).empty() ? kExitGood : kExitFailed;
 }
 
 }  // namespace eventlog::inline v1::cli

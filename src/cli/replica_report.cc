@@ -1,5 +1,6 @@
 #include "cli/replica_report.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "eventlog/clock.h"
@@ -39,11 +40,34 @@ std::string ToText(const ReplicaReport& report) {
                        status.in_sync, since, ErrorOf(status));
   }
   if (status.lag_ms < 0) {
-    return fmt::format("follows {}, and has not heard of it yet {}\n{}",
-                       status.leader.empty() ? "nobody" : status.leader, since, ErrorOf(status));
+    const std::string state =
+        status.leader.empty() ? "has no leader yet" : "is catching up with " + status.leader;
+    return fmt::format("{} {}\n{}", state, since, ErrorOf(status));
   }
   return fmt::format("follows {} in epoch {}, {} behind {}\n{}", status.leader, status.epoch,
                      Seconds(status.lag_ms), since, ErrorOf(status));
+}
+
+std::string DegradationOf(const ReplicaReport& report) {
+  constexpr int64_t kMissedUpdates = 3;
+  const internal::ReplicaStatus& status = report.status;
+  if (!status.problem.empty()) return "this replica has stopped";
+  const bool is_stale =
+      report.age_ms > std::max<int64_t>(kMissedUpdates * status.interval_ms, 1000);
+  return is_stale ? "this replica is not running" : status.degraded;
+}
+
+std::string MembersText(const ReplicaReport& report) {
+  std::string text;
+  for (const internal::ReplicaStatus::Member& member : report.status.members) {
+    text += fmt::format("  {}: {}\n", member.name,
+                        member.is_leader    ? "leader"
+                        : member.is_in_sync ? fmt::format("in sync, {} ms behind", member.lag_ms)
+                                            : "not in sync");
+  }
+  text += fmt::format("minimum in sync: {}\n", report.status.min_in_sync);
+  const std::string degradation = DegradationOf(report);
+  return degradation.empty() ? text : text + "degraded: " + degradation + "\n";
 }
 
 nlohmann::ordered_json ToJson(const ReplicaReport& report) {
@@ -56,6 +80,15 @@ nlohmann::ordered_json ToJson(const ReplicaReport& report) {
   json["age_ms"] = report.age_ms;
   json["problem"] = report.status.problem;
   json["last_error"] = report.status.last_error;
+  json["min_in_sync"] = report.status.min_in_sync;
+  json["degraded"] = DegradationOf(report);
+  json["members"] = nlohmann::ordered_json::array();
+  for (const internal::ReplicaStatus::Member& member : report.status.members) {
+    json["members"].push_back({{"name", member.name},
+                               {"is_leader", member.is_leader},
+                               {"is_in_sync", member.is_in_sync},
+                               {"lag_ms", member.lag_ms}});
+  }
   return json;
 }
 

@@ -21,6 +21,10 @@ struct ReplicaReport {
 absl::StatusOr<std::optional<ReplicaReport>> ReadReplicaReport(const std::string& directory);
 // Formats the report as one status line, followed by the replica's last error if there is one.
 std::string ToText(const ReplicaReport& report);
+// Returns why the set needs attention, or an empty string.
+std::string DegradationOf(const ReplicaReport& report);
+// Formats the members, followed by the degradation if there is one.
+std::string MembersText(const ReplicaReport& report);
 nlohmann::ordered_json ToJson(const ReplicaReport& report);
 
 }  // namespace eventlog::inline v1::cli

@@ -22,6 +22,7 @@
 #include "cli/open_log.h"
 #include "cli/output.h"
 #include "cli/result.h"
+#include "cli/served_replica.h"
 #include "cli/small_file.h"
 #include "cli/stop.h"
 #include "eventlog/errors.h"
@@ -39,8 +40,9 @@ namespace {
 constexpr const char* kServers = "KAFKA_BOOTSTRAP_SERVERS";
 // The address of an in-memory broker whose data tests may delete. Set only with --memory.
 constexpr const char* kTestBroker = "EVENTLOG_TEST_BROKER";
-// The URL of that broker's Schema Registry. A value that is already set is kept.
+// The URL of that broker's Schema Registry. A preset value is kept only if kKeep names it.
 constexpr const char* kRegistryUrl = "KAFKA_SCHEMA_REGISTRY_URL";
+constexpr const char* kKeep = "EVENTLOG_KEEP_VARIABLES";
 using Variables = std::map<std::string, std::string>;
 
 // Returns the non-empty lines of a file.
@@ -234,6 +236,26 @@ absl::StatusOr<int> ServeDirectory(const ServeCommand& command, const KafkaServe
   return exit_code;
 }
 
+absl::StatusOr<int> ServeReplica(const ServeCommand& command, const KafkaServerOptions& options,
+                                 const std::map<std::string, TopicOptions>& topics,
+                                 const pipeline::Pipeline& pipeline,
+                                 const std::vector<std::string>& words, Output* output) {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto replica, ServedReplica::Open(command, topics));
+  EVENTLOG_ASSIGN_OR_RETURN(KafkaServer server, KafkaServer::Start(replica->log(), options));
+  EVENTLOG_ASSIGN_OR_RETURN(Connectors connectors, Connectors::Start(pipeline, replica->log()));
+  const auto health_check = [&] {
+    connectors.ReportChanges();
+    return replica->Maintain();
+  };
+  EVENTLOG_ASSIGN_OR_RETURN(const int exit_code,
+                            Serve(server.address(), words, output, health_check));
+  connectors = Connectors();
+  replica->HandOver();
+  server.Close();
+  EVENTLOG_RETURN_IF_ERROR(replica->log().Close());
+  return exit_code;
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output) {
@@ -282,15 +304,18 @@ absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output) {
     const auto no_check = [] { return absl::OkStatus(); };
     Variables variables = {{kTestBroker, broker->address()}};
     // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
-    if (std::getenv(kRegistryUrl) == nullptr)
+    const char* const kept = std::getenv(kKeep);
+    if (kept == nullptr || !std::string_view(kept).contains(kRegistryUrl)) {
       variables[kRegistryUrl] = "http://" + broker->address();
+    }
     return Serve(broker->address(), words, output, no_check, variables);
   }
   if (command.first.empty()) {
     return absl::InvalidArgumentError("serve requires a directory or --memory");
   }
   if (command.brokers != 1) return absl::InvalidArgumentError("--brokers requires --memory");
-  return ServeDirectory(command, options, topics, pipeline, words, output);
+  const auto serve = command.replica_set.empty() ? ServeDirectory : ServeReplica;
+  return serve(command, options, topics, pipeline, words, output);
 }
 
 }  // namespace eventlog::inline v1::cli

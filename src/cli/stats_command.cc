@@ -96,7 +96,7 @@ absl::StatusOr<std::vector<GroupStats>> CollectGroups(const inspect::StoredLog& 
 
 absl::StatusOr<LogStats> Collect(const std::string& directory) {
   EVENTLOG_ASSIGN_OR_RETURN(const inspect::StoredLog log,
-                            inspect::StoredLog::Read(FileSystem::Posix(), directory));
+                            inspect::StoredLog::ReadOnce(FileSystem::Posix(), directory));
   LogStats stats;
   for (const internal::CatalogTopic* topic : log.Topics()) {
     auto of_topic = CollectTopic(log, *topic);

@@ -1,4 +1,4 @@
-// backup, backup-status and restore for the store of a continuous backup.
+// backup, backup-init, backup-status and restore for the store of a continuous backup.
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -19,7 +19,6 @@
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
-#include "io/durable_file.h"
 #include "text/time_text.h"
 #ifdef EVENTLOG_HAS_KAFKA
 #include "net/metrics_server.h"
@@ -66,19 +65,6 @@ absl::StatusOr<int> ExitAfter(const absl::Status& error) {
   if (!absl::IsAborted(error)) return error;
   Note(std::string(error.message()));
   return kExitFenced;
-}
-
-// A store that cannot be read, or whose disk is not mounted, is not empty. Neither is a directory
-// with other contents, such as a plain backup.
-absl::StatusOr<bool> IsEmptyStore(const RestoreCommand& command,
-                                  const std::shared_ptr<ObjectStore>& store) {
-  if (!IsStore(command.backup) && !IsUnusedDirectory(command.backup)) return false;
-  const absl::Status checked = CheckStore({.store = store}).status();
-  if (ReasonOf(checked) != ErrorReason::kDirectoryNotFound) return false;
-  if (!IsUrl(command.backup)) {
-    EVENTLOG_RETURN_IF_ERROR(FileSystem::Posix()->List(internal::ParentDirectory(command.backup)));
-  }
-  return true;
 }
 
 std::string RestoreSummary(const RestoreCommand& command, const RestorePoint& point,
@@ -198,6 +184,12 @@ absl::StatusOr<int> RunStoreBackup(const BackupCommand& command, Output* output)
                      output);
 }
 
+absl::StatusOr<int> RunBackupInit(const BackupInitCommand& command, Output* output) {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto store, OpenStore(command.location, command.store));
+  EVENTLOG_RETURN_IF_ERROR(InitializeStore(store.get()));
+  return PrintReport("initialized " + command.location + "\n", output);
+}
+
 absl::StatusOr<int> RunStoreRestore(const RestoreCommand& command, Output* output) {
   StoreRestoreOptions options = {.directory = command.directory,
                                  .resume = command.resume,
@@ -211,10 +203,11 @@ absl::StatusOr<int> RunStoreRestore(const RestoreCommand& command, Output* outpu
   }
   EVENTLOG_ASSIGN_OR_RETURN(options.store, OpenStore(command.backup, command.store));
   EVENTLOG_RETURN_IF_ERROR(CheckNotInFuture(options));
-  EVENTLOG_ASSIGN_OR_RETURN(const bool is_empty,
-                            command.if_missing ? IsEmptyStore(command, options.store) : false);
-  if (is_empty) {
-    return PrintReport(command.backup + " has no restore point: nothing to restore\n", output);
+  // The restore reports or retries the errors of the store itself.
+  const absl::StatusOr<bool> is_new = command.if_missing ? IsNewStore(options.store.get()) : false;
+  if (ReasonOf(is_new.status()) == ErrorReason::kDirectoryNotFound) return is_new.status();
+  if (is_new.value_or(false)) {
+    return PrintReport(command.backup + " is new: nothing to restore\n", output);
   }
   std::vector<LostRecords> losses;
   options.on_loss = [&losses](const LostRecords& lost) { losses.push_back(lost); };

@@ -132,7 +132,7 @@ absl::StatusOr<int> RunTopicList(const TopicCommand& command, Output* output) {
 
 absl::StatusOr<int> RunTopicDescribe(const TopicCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const inspect::StoredLog log,
-                            inspect::StoredLog::Read(FileSystem::Posix(), command.directory));
+                            inspect::StoredLog::ReadOnce(FileSystem::Posix(), command.directory));
   std::vector<const internal::CatalogTopic*> topics = log.Topics();
   if (!command.name.empty()) {
     EVENTLOG_ASSIGN_OR_RETURN(const internal::CatalogTopic* topic, log.FindTopic(command.name));

@@ -80,11 +80,23 @@ std::string PlainText(const VerifyReport& report) {
   return text + fmt::format("; in use by {}: journal and ends were not judged\n", report.holder);
 }
 
+// A replica keeps its newest records in a second log. The counts omit it, because it repeats them.
+absl::Status AddReplicaDamage(const std::string& directory, VerifyReport* report) {
+  const auto entries = inspect::Verify(internal::ReplicaDirectory(directory));
+  if (ReasonOf(entries.status()) == ErrorReason::kDirectoryNotFound) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(entries.status());
+  report->damage.insert(report->damage.end(), entries->damage.begin(), entries->damage.end());
+  return absl::OkStatus();
+}
+
 absl::StatusOr<VerifyReport> Run(const VerifyCommand& command) {
   Progress progress({.what = "verifying " + command.directory,
                      .total = BytesUnder(internal::SegmentsDirectory(command.directory), ".log")},
                     command.progress);
-  return inspect::Verify(command.directory, [&](int64_t bytes) { progress.Add(bytes); });
+  const auto on_bytes = [&](int64_t bytes) { progress.Add(bytes); };
+  EVENTLOG_ASSIGN_OR_RETURN(VerifyReport report, inspect::Verify(command.directory, on_bytes));
+  EVENTLOG_RETURN_IF_ERROR(AddReplicaDamage(command.directory, &report));
+  return report;
 }
 
 }  // namespace

@@ -4,22 +4,10 @@
 #include "base/error.h"
 #include "client/consumer_state.h"
 #include "client/offset_spec.h"
-#include "engine/storage/log_storage.h"
-#include "format/change.h"
+#include "engine/offsets/partition_lag.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
-
-// A replica may not know yet that it has been replaced as the leader, and so lacks the records
-// before a position that its successor has stored. Committing an empty change finds that out.
-absl::Status ConfirmLeadership(Engine* engine) {
-  if (engine->storage().kind() != LogKind::kReplicated || engine->role().get() != Role::kWriter) {
-    return absl::OkStatus();
-  }
-  const absl::Status committed = engine->replicator().Replicate(
-      EncodeChange(absl::Span<const ChangedLogStart>()), [] { return absl::OkStatus(); });
-  return ReasonOf(committed) == ErrorReason::kTimedOut ? NotLeaderError() : committed;
-}
 
 void MoveTo(PartitionFetcher* fetcher, int64_t offset, const OffsetSpec& spec) {
   fetcher->SetPosition(offset);
@@ -49,8 +37,10 @@ absl::Status ConsumerState::SeekTo(absl::Span<const TopicPartitionOffset> offset
   std::vector<PartitionFetcher*> fetchers;
   for (const TopicPartitionOffset& offset : offsets) {
     EVENTLOG_ASSIGN_OR_RETURN(auto* fetcher, Find({offset.topic, offset.partition}));
-    if (offset.offset > fetcher->partition()->high_watermark()) {
-      EVENTLOG_RETURN_IF_ERROR(ConfirmLeadership(fetcher->topic()->engine()));
+    // A leader that was replaced lacks the records before a position that its successor has stored.
+    if (offset.offset > fetcher->partition()->high_watermark() &&
+        engine_->role().get() == Role::kWriter) {
+      EVENTLOG_RETURN_IF_ERROR(engine_->replicator().ConfirmLeadership());
     }
     if (offset.leader_epoch >= 0) {
       EVENTLOG_RETURN_IF_ERROR(fetcher->CheckExternalPosition(offset.offset, offset.leader_epoch));
@@ -84,8 +74,7 @@ absl::StatusOr<int64_t> ConsumerState::Lag() const {
   int64_t lag = 0;
   for (const auto& fetcher : fetchers_) {
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t position, starts_.Position(fetcher.get()));
-    const int64_t next = std::max(position, fetcher->partition()->log_start_offset());
-    lag += std::max<int64_t>(fetcher->end() - next, 0);
+    lag += LagInPartition(fetcher->partition(), position, fetcher->end());
   }
   return lag;
 }

@@ -198,10 +198,6 @@ absl::Status ManagedTopic::CheckErasable() const {
   const internal::Call call(internal::EngineOfManaged(state_));
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_RETURN_IF_ERROR(state_->CheckNotDeleted());
-  if (state_->engine()->storage().kind() == internal::LogKind::kReplicated) {
-    return absl::UnimplementedError(
-        "cannot erase in a replicated log: the other replicas would keep their copies");
-  }
   return state_->engine()->Mutate([](auto& mutations) { return mutations.CheckWritable(); });
 }
 

@@ -104,6 +104,28 @@ class Redriver {
       const TopicPartitionOffset& end = EndOf(offset.partition);
       if (offset.offset > end.offset) offset = end;
     }
+    return MoveInParts(letters, next);
+  }
+
+  // One poll can return more than fits into a write.
+  absl::Status MoveInParts(absl::Span<const RecordView> letters,
+                           const std::vector<TopicPartitionOffset>& next) {
+    absl::Status moved = MoveAtOnce(letters, next);
+    if (ReasonOf(moved) != ErrorReason::kRecordTooLarge || letters.size() < 2) return moved;
+    const auto half = letters.first(letters.size() / 2);
+    std::vector<TopicPartitionOffset> after_half;
+    for (const RecordView& letter : half) {
+      std::erase_if(after_half,
+                    [&](const auto& each) { return each.partition == letter.partition(); });
+      after_half.push_back({std::string(letter.topic()), letter.partition(), letter.offset() + 1,
+                            letter.leader_epoch()});
+    }
+    EVENTLOG_RETURN_IF_ERROR(MoveInParts(half, after_half));
+    return MoveInParts(letters.subspan(half.size()), next);
+  }
+
+  absl::Status MoveAtOnce(absl::Span<const RecordView> letters,
+                          const std::vector<TopicPartitionOffset>& next) {
     // For each dead letter: OK, or the error that prevents it from being redriven.
     std::vector<absl::Status> results(letters.size());
     std::vector<RecordMetadata> positions;
@@ -121,7 +143,7 @@ class Redriver {
 
   // Tries to redrive `letters` in one atomic write. If the log rejects one of them, stores the
   // error in its entry of *results, writes nothing and returns false, so that the caller can retry.
-  absl::StatusOr<bool> TryMove(const std::vector<RecordView>& letters,
+  absl::StatusOr<bool> TryMove(absl::Span<const RecordView> letters,
                                const std::vector<TopicPartitionOffset>& next,
                                std::vector<absl::Status>* results,
                                std::vector<RecordMetadata>* positions) {

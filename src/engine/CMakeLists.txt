@@ -17,12 +17,13 @@ target_sources(eventlog_cold PRIVATE
   maintenance/checkpointer.cc maintenance/compactor.cc maintenance/eraser.cc
   maintenance/expired_records.cc
   maintenance/retention_manager.cc maintenance/retention_rules.cc maintenance/seal_partitions.cc
-  maintenance/thinner.cc maintenance/tombstone_readers.cc
+  maintenance/thinner.cc maintenance/tombstone_readers.cc maintenance/work_runner.cc
   queues/job_index.cc queues/job_outcomes.cc queues/queues_jobs.cc
+  replicas/replica_erasures.cc
   storage/destroy.cc storage/locked_directory.cc storage/log_loader.cc storage/log_storage.cc
   storage/recovery.cc
   topics/checkpointed_topic.cc topics/topic_manager.cc
-  transactions/transaction_expiry.cc transactions/transaction_log.cc
-  transactions/transactional_id.cc)
+  transactions/producer_snapshots.cc transactions/transaction_expiry.cc
+  transactions/transaction_log.cc transactions/transactional_id.cc)
 eventlog_optional_sources(offsets/runner_health.cc tailing/log_tailer.cc
   tailing/partition_tailer.cc)

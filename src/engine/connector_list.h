@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,8 +15,6 @@ struct ConnectorCounts {
   bool is_running = false;
   int64_t records = 0;  // since the connector started
   int64_t dead_letters = 0;
-  std::optional<int64_t> backlog = {};  // if the connector is a source that knows it
-  int64_t backlog_age_seconds = 0;
 };
 
 class CountedConnector {

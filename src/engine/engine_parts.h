@@ -13,6 +13,7 @@
 #include "engine/queues/queues.h"
 #include "engine/replicas/replica_applier.h"
 #include "engine/replicas/replica_copier.h"
+#include "engine/replicas/replica_erasures.h"
 #include "engine/replicas/replicas.h"
 #include "engine/send/sender.h"
 #include "engine/storage/locked_directory.h"
@@ -20,6 +21,7 @@
 #include "engine/storage/log_storage.h"
 #include "engine/topics/open_topics.h"
 #include "engine/topics/topic_manager.h"
+#include "engine/transactions/producer_snapshots.h"
 #include "engine/transactions/transaction_expiry.h"
 
 namespace eventlog::inline v1::internal {
@@ -92,11 +94,13 @@ struct Engine::Parts {
                               .shares = queues.groups(),
                               .checkpointer = &checkpointer,
                               .eraser = &eraser,
-                              .compactor = &compactor}};
+                              .compactor = &compactor,
+                              .producers = &producer_snapshots}};
   Eraser eraser{{.options = &engine->options_,
                  .health = &engine->health_,
                  .scheduler = &engine->scheduler_,
                  .notifier = &engine->notifier_,
+                 .replicas = engine->replicas_.get(),
                  .storage = engine->storage_.get(),
                  .topics = &topics,
                  .checkpointer = &checkpointer}};
@@ -112,6 +116,7 @@ struct Engine::Parts {
                        .tombstones = {.time = &engine->time_,
                                       .role = &engine->role_,
                                       .notifier = &engine->notifier_,
+                                      .replicas = engine->replicas_.get(),
                                       .groups = &groups,
                                       .shares = queues.groups()}}};
   TransactionExpiry transaction_expiry{{.options = &engine->options_,
@@ -121,6 +126,10 @@ struct Engine::Parts {
                                         .storage = engine->storage_.get(),
                                         .topics = &topics,
                                         .appender = &appender,
+                                        .groups = &groups}};
+  ProducerSnapshots producer_snapshots{{.options = &engine->options_,
+                                        .time = &engine->time_,
+                                        .role = &engine->role_,
                                         .groups = &groups}};
   TopicManager topic_manager{
       {.options = &engine->options_,
@@ -148,6 +157,15 @@ struct Engine::Parts {
                     .checkpointer = &checkpointer,
                     .topic_manager = &topic_manager,
                     .eraser = &eraser}};
+  const ReplicaErasures erasures{{.time = &engine->time_,
+                                  .notifier = &engine->notifier_,
+                                  .replicas = engine->replicas_.get(),
+                                  .topics = &topics,
+                                  .appender = &appender,
+                                  .checkpointer = &checkpointer,
+                                  .topic_manager = &topic_manager,
+                                  .eraser = &eraser,
+                                  .compactor = &compactor}};
   const LocalMutations local_mutations{{.writes = {.options = &engine->options_,
                                                    .time = &engine->time_,
                                                    .replicator = &engine->replicator_,
@@ -163,7 +181,8 @@ struct Engine::Parts {
                                         .topic_manager = &topic_manager,
                                         .retention = &retention,
                                         .eraser = &eraser,
-                                        .compactor = &compactor}};
+                                        .compactor = &compactor,
+                                        .erasures = &erasures}};
   const ReplicaApplier applier{{.time = &engine->time_,
                                 .role = &engine->role_,
                                 .storage = engine->storage_.get(),

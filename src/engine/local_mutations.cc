@@ -7,6 +7,8 @@
 #include "base/error.h"
 #include "engine/append/partitioned_records.h"
 #include "engine/keys/expectations.h"
+#include "engine/replicas/replica_erasures.h"
+#include "engine/replicas/replicas.h"
 #include "engine/topics/topic_state.h"
 #include "fmt/format.h"
 
@@ -51,6 +53,13 @@ absl::Status LocalMutations::Write(const WriteBatchState& batch,
   return write.Finish(metadata);
 }
 
+absl::Status LocalMutations::DeleteTopic(std::string_view name) const {
+  environment_.writes.groups->AwaitGuests();  // a reader of the topic could not restore its group
+  EVENTLOG_RETURN_IF_ERROR(environment_.topic_manager->DeleteTopic(name));
+  if (replicas() != nullptr) environment_.erasures->EraseLeftovers();
+  return absl::OkStatus();
+}
+
 absl::Status LocalMutations::DeleteRecords(const TopicState& topic, int32_t partition,
                                            int64_t offset) const {
   EVENTLOG_ASSIGN_OR_RETURN(const Partition* found, topic.FindPartition(partition));
@@ -68,9 +77,13 @@ absl::Status LocalMutations::DeleteRecords(const TopicState& topic, int32_t part
         offset < 0 ? found->log_start_offset() : high_watermark);
   }
   const Eraser::Intent intent(environment_.eraser);
+  const int64_t first_stored = FirstStoredOffset(*found);
   EVENTLOG_RETURN_IF_ERROR(
       environment_.retention->DeleteRecords(topic.partition(partition), offset));
   EVENTLOG_RETURN_IF_ERROR(environment_.eraser->EraseDeletedSegments(*found));
+  if (replicas() != nullptr && FirstStoredOffset(*found) > first_stored) {
+    environment_.erasures->EraseLeftovers();
+  }
   return topic.CheckNotDeleted();  // the topic may have been deleted concurrently
 }
 
@@ -84,12 +97,18 @@ absl::Status LocalMutations::Compact(const TopicState& topic) const {
         ErrorReason::kInvalidOption,
         "topic " + *topic.name() + " is not compacted: set TopicOptions::cleanup_policy");
   }
+  const bool leads = replicas() != nullptr && environment_.role->get() == Role::kWriter;
+  EVENTLOG_RETURN_IF_ERROR(leads ? environment_.erasures->Compact(topic) : CompactHere(topic));
+  return topic.CheckNotDeleted();  // the topic may have been deleted concurrently
+}
+
+absl::Status LocalMutations::CompactHere(const TopicState& topic) const {
   const Eraser::Intent intent(environment_.eraser);
   for (const auto& partition : topic.partitions()) {
     EVENTLOG_RETURN_IF_ERROR(environment_.compactor->Compact(partition).status());
   }
   EVENTLOG_RETURN_IF_ERROR(environment_.eraser->Erase());
-  return topic.CheckNotDeleted();  // the topic may have been deleted concurrently
+  return replicas() == nullptr ? absl::OkStatus() : replicas()->AwaitErasure(0);
 }
 
 absl::Status LocalMutations::EraseRecords(const TopicState& topic,
@@ -102,6 +121,7 @@ absl::Status LocalMutations::EraseRecords(const TopicState& topic,
     return MakeError(ErrorReason::kInvalidOption,
                      "the offsets to erase must be ascending and exist in a managed topic");
   }
+  if (replicas() != nullptr) return environment_.erasures->Remove(topic, offsets);
   EVENTLOG_RETURN_IF_ERROR(environment_.compactor->RemoveRecords(topic, offsets));
   return environment_.eraser->Erase();
 }

@@ -19,6 +19,8 @@
 
 namespace eventlog::inline v1::internal {
 
+class ReplicaErasures;
+
 // The parts of the log that the LocalMutations use. They must outlive them.
 struct MutationsEnvironment {
   WriteEnvironment writes = {};
@@ -30,6 +32,7 @@ struct MutationsEnvironment {
   RetentionManager* retention = nullptr;
   Eraser* eraser = nullptr;
   Compactor* compactor = nullptr;
+  const ReplicaErasures* erasures = nullptr;
 };
 
 // See Mutations for the contract of each method.
@@ -62,9 +65,7 @@ class LocalMutations {
                           const AlterTopicOptions& how) const {
     return environment_.topic_manager->AlterTopic(name, options, how);
   }
-  absl::Status DeleteTopic(std::string_view name) const {
-    return environment_.topic_manager->DeleteTopic(name);
-  }
+  absl::Status DeleteTopic(std::string_view name) const;
   absl::Status DeleteRecords(const TopicState& topic, int32_t partition, int64_t offset) const;
   absl::Status Compact(const TopicState& topic) const;
   absl::Status EraseRecords(const TopicState& topic, absl::Span<const int64_t> offsets) const;
@@ -120,6 +121,9 @@ class LocalMutations {
   }
 
  private:
+  absl::Status CompactHere(const TopicState& topic) const;
+  Replicas* replicas() const { return environment_.writes.replicator->replicas(); }
+
   const MutationsEnvironment environment_;
 };
 

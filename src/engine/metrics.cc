@@ -16,6 +16,7 @@
 #include "engine/engine.h"
 #include "engine/local_mutations.h"
 #include "engine/offsets/runner_health.h"
+#include "engine/replicas/replicas.h"
 #include "engine/topics/topic_state.h"
 #include "fmt/ranges.h"
 #include "journal/journal.h"
@@ -183,20 +184,30 @@ std::string TextOfConnectors(const std::vector<ConnectorCounts>& connectors) {
                  "Records that the connector has transferred.");
   Metric refused("eventlog_connector_dead_letters_total", "counter",
                  "Records that the connector's target has permanently rejected.");
-  Metric backlog("eventlog_connector_backlog", "gauge",
-                 "Records of the source, such as outbox rows, that are not in the log yet.");
-  Metric age("eventlog_connector_backlog_age_seconds", "gauge",
-             "Age of the oldest record of the source that is not in the log yet.");
   for (const ConnectorCounts& each : connectors) {
     const Metric::Labels name = {NameLabel("connector", each.name)};
     running.Add(name, each.is_running ? 1 : 0);
     records.Add(name, each.records);
     refused.Add(name, each.dead_letters);
-    if (!each.backlog.has_value()) continue;
-    backlog.Add(name, *each.backlog);
-    age.Add(name, each.backlog_age_seconds);
   }
-  return running.Text() + records.Text() + refused.Text() + backlog.Text() + age.Text();
+  return running.Text() + records.Text() + refused.Text();
+}
+
+std::string TextOfBacklogs(const std::vector<RunnerHealth>& runners, absl::Time now) {
+  Metric records("eventlog_connector_backlog", "gauge",
+                 "Records of the source, such as outbox rows, that are not in the log yet.");
+  Metric age("eventlog_connector_backlog_age_seconds", "gauge",
+             "Age of the oldest record of the source that is not in the log yet.");
+  for (const RunnerHealth& runner : runners) {
+    const HealthReport& report = runner.report;
+    const bool is_relaying = report.kind == "outbox" && !runner.is_stuck;
+    if (!report.backlog.has_value() && !is_relaying) continue;
+    const SourceBacklog backlog = report.backlog.value_or(SourceBacklog());
+    const Metric::Labels name = {NameLabel("connector", report.name)};
+    records.Add(name, backlog.records);
+    age.Add(name, std::max<int64_t>(absl::ToInt64Seconds(now - backlog.oldest), 0));
+  }
+  return records.Text() + age.Text();
 }
 
 std::string TextOfRunners(Engine* engine) {
@@ -220,7 +231,8 @@ std::string TextOfRunners(Engine* engine) {
     failing.Add({name, NameLabel("topic", first.topic), PartitionLabel(first.partition)},
                 first.offset);
   }
-  return stuck.Text() + seconds.Text() + failing.Text();
+  return stuck.Text() + seconds.Text() + failing.Text() +
+         TextOfBacklogs(runners, engine->clock()->Now());
 }
 
 std::string TextOfSharing(const Engine& engine) {
@@ -234,6 +246,30 @@ std::string TextOfSharing(const Engine& engine) {
   guests.Add({}, counts.guests);
   available.Add({}, counts.has_owner ? 1 : 0);
   return role.Text() + guests.Text() + available.Text();
+}
+
+std::string TextOfReplicas(const Replicas* replicas) {
+  if (replicas == nullptr) return {};
+  constexpr std::string_view kLag = "eventlog_replica_lag_seconds";
+  Metric leader("eventlog_replica_leader", "gauge", "1: this replica accepts writes.");
+  Metric epoch("eventlog_replica_epoch", "gauge", "Increases with each election.");
+  Metric minimum("eventlog_replica_min_in_sync", "gauge", "In-sync replicas that writes require.");
+  Metric degraded("eventlog_replica_degraded", "gauge",
+                  "1 if there is no leader, or a replica is out of sync or has an error.");
+  Metric in_sync("eventlog_replica_in_sync", "gauge", "1 if the replica is in sync.");
+  std::string lags = Heading(
+      kLag, "gauge", "How long the replica takes to acknowledge a write, or has missed one.");
+  const ReplicaSetDescription set = replicas->Describe();
+  leader.Add({}, replicas->Term() != 0 ? 1 : 0);
+  epoch.Add({}, set.epoch);
+  minimum.Add({}, set.min_in_sync);
+  degraded.Add({}, set.problem.empty() ? 0 : 1);
+  for (const ReplicaDescription& replica : set.replicas) {
+    const std::string name = NameLabel("replica", replica.name);
+    in_sync.Add({name}, replica.is_in_sync ? 1 : 0);
+    lags += fmt::format("{}{{{}}} {:.3f}\n", kLag, name, absl::ToDoubleSeconds(replica.lag));
+  }
+  return leader.Text() + epoch.Text() + minimum.Text() + degraded.Text() + in_sync.Text() + lags;
 }
 
 std::string TextOf(const StorageErrors& errors) {
@@ -279,8 +315,10 @@ std::string PrometheusText(Engine* engine) {
   engine->Refresh().IgnoreError();  // stale numbers are better than none
   return TextOfPartitions(engine->topics()) + TextOfGroups(engine) + TextOfHolds(engine) +
          TextOfExpiredJobs(engine) + TextOfConnectors(engine->connectors()->Count()) +
-         TextOfRunners(engine) + TextOfSharing(*engine) + TextOf(*engine->journal()->sync_times()) +
-         TextOf(engine->storage().errors()) + poisoned.Text();
+         TextOfRunners(engine) + TextOfSharing(*engine) +
+         TextOfReplicas(engine->replicator().replicas()) +
+         TextOf(*engine->journal()->sync_times()) + TextOf(engine->storage().errors()) +
+         poisoned.Text();
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -5,5 +5,6 @@ target_sources(eventlog PRIVATE
   preamble.cc record.cc record_batch.cc record_views.cc segment_header.cc share_state.cc
   transactions.cc watermark_note.cc)
 target_sources(eventlog_cold PRIVATE
-  catalog_file.cc checkpoint.cc growth_history.cc journal_list.cc replica_status.cc)
+  catalog_file.cc checkpoint.cc erasure_request.cc growth_history.cc journal_list.cc
+  replica_status.cc)
 eventlog_optional_sources(runner_notes.cc)

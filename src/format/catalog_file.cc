@@ -10,6 +10,7 @@
 #include "base/checksum.h"
 #include "base/error.h"
 #include "fmt/format.h"
+#include "format/erasure_request.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -192,7 +193,8 @@ absl::Status DecodeChanges(std::string_view file, CatalogFile* catalog, CatalogR
 
 bool IsInternalTopicName(std::string_view name) {
   return name == "__consumer_offsets" || name == "__share_group_state" ||
-         name == "__transaction_state" || name == "__user_scram_credentials" || name == "__acls";
+         name == "__transaction_state" || name == "__user_scram_credentials" || name == "__acls" ||
+         name == kErasuresTopic;
 }
 
 std::string EncodeCatalog(const CatalogFile& catalog) {

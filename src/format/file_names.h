@@ -4,6 +4,7 @@
 //      journal/files  journal/00000000.journal ... reserve
 //      arena/00000000.arena ...
 //      segments/<topic id>-<partition>/<segment>.log .index .timeindex .keyindex .keysummary
+//                                                .keyindex-partial
 //
 // `<segment>` is the base offset with 20 digits. For a segment that compaction wrote, it is
 // followed by `-<end offset, 20 digits>-<pass>`. `<pass>` is a number that increases each time
@@ -24,6 +25,8 @@ namespace eventlog::inline v1::internal {
 
 // Suffix of a temporary file that will replace another file once it is completely written.
 inline constexpr std::string_view kTemporarySuffix = ".tmp";
+// Follows the name of a key index that covers only the start of its segment.
+inline constexpr std::string_view kPartialIndexSuffix = "-partial";
 inline constexpr std::string_view kKeySummarySuffix = ".keysummary";
 
 // Size limit of a catalog, checkpoint, index or list of journal files.

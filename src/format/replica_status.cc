@@ -20,6 +20,18 @@ std::string OnOneLine(std::string text) {
   return text;
 }
 
+// Removes the text up to the next space, and returns it.
+std::string_view TakeWord(std::string_view* text) {
+  const std::string_view word = text->substr(0, text->find(' '));
+  text->remove_prefix(std::min(text->size(), word.size() + 1));
+  return word;
+}
+
+ReplicaStatus::Member ParseMember(std::string_view text) {
+  return {TakeWord(&text) == "1", TakeWord(&text) == "1", ToNumber(TakeWord(&text)),
+          std::string(text)};
+}
+
 }  // namespace
 
 std::string ReplicaStatusPath(const std::string& log_directory) {
@@ -27,21 +39,25 @@ std::string ReplicaStatusPath(const std::string& log_directory) {
 }
 
 std::string ToText(const ReplicaStatus& status) {
-  return fmt::format(
+  std::string text = fmt::format(
       "leads {:d}\nleader {}\nepoch {}\nin_sync {}\nlag_ms {}\nwritten_ms {}\nproblem {}\n"
-      "last_error {}\ninterval_ms {}\n",
+      "last_error {}\ninterval_ms {}\nmin_in_sync {}\ndegraded {}\n",
       status.leads, status.leader, status.epoch, status.in_sync, status.lag_ms, status.written_ms,
-      OnOneLine(status.problem), OnOneLine(status.last_error), status.interval_ms);
+      OnOneLine(status.problem), OnOneLine(status.last_error), status.interval_ms,
+      status.min_in_sync, OnOneLine(status.degraded));
+  for (const ReplicaStatus::Member& member : status.members) {
+    text += fmt::format("member {:d} {:d} {} {}\n", member.is_leader, member.is_in_sync,
+                        member.lag_ms, OnOneLine(member.name));
+  }
+  return text;
 }
 
 ReplicaStatus ParseReplicaStatus(std::string_view text) {
   ReplicaStatus status;
   while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
-    const std::size_t space = std::min(line.find(' '), line.size());
-    const std::string_view name = line.substr(0, space);
-    const std::string_view value = line.substr(std::min(space + 1, line.size()));
+    std::string_view value = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(text.size(), value.size() + 1));
+    const std::string_view name = TakeWord(&value);
     if (name == "leads") status.leads = value == "1";
     if (name == "leader") status.leader = value;
     if (name == "epoch") status.epoch = ToNumber(value);
@@ -51,6 +67,9 @@ ReplicaStatus ParseReplicaStatus(std::string_view text) {
     if (name == "interval_ms") status.interval_ms = ToNumber(value);
     if (name == "problem") status.problem = value;
     if (name == "last_error") status.last_error = value;
+    if (name == "min_in_sync") status.min_in_sync = ToNumber(value);
+    if (name == "degraded") status.degraded = value;
+    if (name == "member") status.members.push_back(ParseMember(value));
   }
   return status;
 }

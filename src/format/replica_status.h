@@ -3,16 +3,26 @@
 //
 //   leads 1
 //   leader 10.0.0.1:7000
+//   member 1 1 0 10.0.0.1:7000
 //   ...
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace eventlog::inline v1::internal {
 
 struct ReplicaStatus {
+  // See ReplicaDescription.
+  struct Member {
+    bool is_leader = false;
+    bool is_in_sync = false;
+    int64_t lag_ms = 0;
+    std::string name = {};
+  };
+
   bool leads = false;
   std::string leader = {};      // the leader's address; empty: unknown
   int64_t epoch = 0;            // increases with each new leader
@@ -22,6 +32,9 @@ struct ReplicaStatus {
   int64_t interval_ms = 0;      // the time between two writes of the status; 0: unknown
   std::string problem = {};     // why the replica has stopped; empty if it is running
   std::string last_error = {};  // from the last call to the leader or coordinator, if any
+  int64_t min_in_sync = 1;
+  std::string degraded = {};  // ReplicaSetDescription::problem
+  std::vector<Member> members = {};
 };
 
 std::string ReplicaStatusPath(const std::string& log_directory);

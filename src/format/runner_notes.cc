@@ -21,7 +21,14 @@ std::string EncodeHealthNote(const HealthNote& note) {
     AppendLe(&bytes, record.offset);
     AppendLe(&bytes, record.tries);
   }
-  if (!note.report.table_id.empty()) AppendString(&bytes, note.report.table_id);
+  const std::optional<SourceBacklog>& backlog = note.report.backlog;
+  if (!note.report.table_id.empty() || backlog.has_value()) {
+    AppendString(&bytes, note.report.table_id);
+  }
+  if (backlog.has_value()) {
+    AppendLe(&bytes, backlog->records);
+    AppendLe(&bytes, absl::ToUnixMillis(backlog->oldest));
+  }
   return bytes;
 }
 
@@ -47,7 +54,11 @@ absl::StatusOr<HealthNote> DecodeHealthNote(std::string_view bytes) {
   }
   const bool has_table_id = reader.ok() && reader.remaining() != 0;
   if (has_table_id) note.report.table_id = reader.ReadString();
-  if (!reader.ok() || reader.remaining() != 0 || has_table_id == note.report.table_id.empty()) {
+  if (reader.ok() && reader.remaining() != 0) {
+    note.report.backlog = {reader.Read<int64_t>(), absl::FromUnixMillis(reader.Read<int64_t>())};
+  }
+  const bool needs_table_id = !note.report.table_id.empty() || note.report.backlog.has_value();
+  if (!reader.ok() || reader.remaining() != 0 || has_table_id != needs_table_id) {
     return Corrupt("health report", "size does not match its length fields");
   }
   return note;

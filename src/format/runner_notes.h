@@ -6,9 +6,11 @@
 //      "__:health"    the runner's last report. `leader_epoch` is that of the log at the time
 //
 //      report:  version u16 (1) | state u8 | since_ms i64 | kind string | error string |
-//               reason string | count u32 | record... | table_id string, unless it is empty
+//               reason string | count u32 | record... | table_id string | backlog
 //      record:  topic string | partition i32 | offset i64 | tries i64
+//      backlog: records i64 | oldest_ms i64
 //
+// An empty backlog is omitted, and then so is an empty `table_id`.
 // `state` is 0 for running, 1 for retrying, 2 for stopped, 3 for closed and 4 for lost.
 #pragma once
 

@@ -1,7 +1,7 @@
 // Which groups hold the records of a topic against cleanup, and how far each has read.
 //
-// Holds are notes beside a group's committed offsets, so they are replicated, backed up and deleted
-// with them.
+// Holds are notes next to a group's committed offsets, so they are replicated, backed up and
+// deleted with them.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,5 @@
 #include "inspect/log_file.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/types/span.h"
@@ -55,12 +54,16 @@ absl::StatusOr<KeySummaryFile> ReadKeySummary(FileSystem* file_system, const std
   internal::FileCache files(file_system, 1, 1);
   EVENTLOG_ASSIGN_OR_RETURN(const auto summary, internal::KeySummary::Open(&files, path, seed));
   KeySummaryFile file = {summary->header()};
+  uint64_t entry_pages = 0;
   for (uint64_t number = 0; number < file.header.page_count; ++number) {
     internal::KeySummaryPage page;
     EVENTLOG_RETURN_IF_ERROR(summary->ReadPages(number, {&page, 1}));
-    if (number < file.header.filter_pages()) continue;
-    file.entries += std::ssize(page.slots) -
-                    std::count(page.slots.begin(), page.slots.end(), internal::kUnusedSummarySlot);
+    if (number != file.header.EntryPage(entry_pages)) continue;
+    ++entry_pages;
+    file.header.ForEachSlot(page, [&file](const internal::SummarySlot&) {
+      ++file.entries;
+      return true;
+    });
   }
   return file;
 }

@@ -65,6 +65,14 @@ absl::StatusOr<StoredLog> StoredLog::Read(FileSystem* file_system, const std::st
   return StoredLog(std::move(metadata));
 }
 
+absl::StatusOr<StoredLog> StoredLog::ReadOnce(FileSystem* file_system,
+                                              const std::string& directory) {
+  EVENTLOG_ASSIGN_OR_RETURN(StoredLog log, Read(file_system, directory));
+  EVENTLOG_RETURN_IF_ERROR(log.Refresh());
+  log.keeps_tail_ = true;
+  return log;
+}
+
 absl::Status StoredLog::Refresh() {
   EVENTLOG_RETURN_IF_ERROR(tail_->Refresh());
   if (catalog_version_ != tail_->metadata()->catalog_version()) TakeCatalog();
@@ -103,7 +111,9 @@ absl::StatusOr<StoredPartition> StoredLog::OpenPartition(const internal::Catalog
                      fmt::format("topic {} has no partition {}; its partitions are 0 to {}",
                                  topic.name, partition, topic.partitions - 1));
   }
-  return StoredPartition::Open(tail_, topic, partition);
+  // An internal topic continues the state in the newest checkpoint, so its tail must not be older.
+  return StoredPartition::Open(tail_, topic, partition,
+                               keeps_tail_ && !internal::IsReservedTopic(topic.name));
 }
 
 absl::Status StoredLog::LoadOffsets(internal::OffsetStore* offsets, bool applies_deletions) const {

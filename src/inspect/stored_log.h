@@ -27,6 +27,10 @@ class StoredLog {
  public:
   // Opens the log for reading. Returns the errors of LogMetadata::Open.
   static absl::StatusOr<StoredLog> Read(FileSystem* file_system, const std::string& directory);
+  // Like Read, for a report on many partitions. It reads the journal and the arena now, and not
+  // again for each partition, which may therefore lack the records that are acknowledged later.
+  // Also returns the errors of Refresh.
+  static absl::StatusOr<StoredLog> ReadOnce(FileSystem* file_system, const std::string& directory);
 
   // Reads new topics and new journal and arena records. Call it before StoredPartition::Refresh.
   // Returns the errors of LogTail::Refresh.
@@ -74,6 +78,7 @@ class StoredLog {
   std::shared_ptr<LogTail> tail_;
   internal::CatalogFile catalog_;  // as of the last Refresh
   int64_t catalog_version_ = 0;
+  bool keeps_tail_ = false;  // set by ReadOnce
 };
 
 }  // namespace eventlog::inline v1::inspect

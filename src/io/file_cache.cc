@@ -63,6 +63,7 @@ std::shared_ptr<const char> FileCache::MapIfBusy(const std::string& path, int64_
   MutexLock lock(&mutex_);
   const auto found = entries_.find(path);
   if (found == entries_.end() || found->second.file == nullptr) return nullptr;
+  Touch(&*found);
   Mapping& mapping = found->second.mapping;
   if (bytes <= mapping.bytes) return mapping.memory;
   mapping.reads += reads;

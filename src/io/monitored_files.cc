@@ -84,6 +84,7 @@ class MonitoredFile final : public File {
   absl::StatusOr<absl::Span<char>> MapShared(int64_t bytes) override {
     return Monitor(errors_, [&] { return inner_->MapShared(bytes); });
   }
+  bool Prefetch(int64_t offset, int64_t bytes) override { return inner_->Prefetch(offset, bytes); }
   std::shared_ptr<char> MapUnsafe(int64_t bytes, Access access) override {
     return inner_->MapUnsafe(bytes, access);
   }

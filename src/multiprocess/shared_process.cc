@@ -12,6 +12,7 @@
 #include "eventlog/interruptible.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
+#include "io/disk_reserve.h"
 #include "multiprocess/guest/owner_connection.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
@@ -255,8 +256,21 @@ absl::StatusOr<std::unique_ptr<GuestServer>> SharedProcess::OpenServer(int64_t o
     EVENTLOG_RETURN_IF_ERROR(CheckNotMoved());  // only the owner can continue there
     return step_down_.Prepare(requests);
   };
-  return GuestServer::Open(
-      {engine_, &place_, id_, owner, times_, mark_lost_task_, prepare_step_down});
+  const GuestServerOptions options = {engine_,         &place_,          id_, owner, times_,
+                                      mark_lost_task_, prepare_step_down};
+  auto server = GuestServer::Open(options);
+  if (!IsDiskFull(server.status())) return server;
+  // The socket needs an inode, and on XFS some free space. The log's own reserve is not usable
+  // before this process is the owner. This one is never refilled, so it records no errors.
+  DiskReserve reserve(FileSystem::Posix(),
+                      {JournalReservePath(engine_->options().directory), "", ""},
+                      /*errors=*/nullptr);
+  const DiskReserve::Use use(&reserve);
+  reserve.Supply(/*bytes=*/0, [&] {
+    server = GuestServer::Open(options);
+    return !IsDiskFull(server.status());
+  });
+  return server;
 }
 
 absl::Status SharedProcess::BecomeOwner(LockedDirectory locked, bool is_opening) {

@@ -127,7 +127,7 @@ bool IsRollOverdue(const Partition& partition, int64_t now_ms) {
 }
 
 Compaction::Compaction(std::shared_ptr<Partition> partition, FileCache* files, const LogTime* time,
-                       std::optional<int64_t> end, TombstoneGuard* guard)
+                       std::optional<int64_t> end, TombstoneGuard* guard, int64_t replacing_end)
     : partition_(std::move(partition)),
       files_(files),
       time_(time),
@@ -135,7 +135,7 @@ Compaction::Compaction(std::shared_ptr<Partition> partition, FileCache* files, c
       config_(partition_->config()),
       segments_(SegmentsFor(*partition_, end, time->NowMs())),
       has_unreadable_(HasUnreadable(*partition_)),
-      superseded_(segments_, &partition_->transactions()) {
+      superseded_(segments_, &partition_->transactions(), replacing_end) {
   const CompactionReport last = partition_->maintenance().compaction_report();
   report_.clean_end = last.clean_end;
   report_.damaged_end = last.damaged_end;

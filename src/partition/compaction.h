@@ -40,9 +40,11 @@ bool IsRollOverdue(const Partition& partition, int64_t now_ms);
 class Compaction {
  public:
   // Compacts the segments below `end` that are older than min.compaction.lag.ms, or all without an
-  // `end`, as far as the durable checkpoint covers them. `guard` must outlive this object.
+  // `end`, as far as the durable checkpoint covers them. `guard` must outlive this object. Only
+  // records below `replacing_end` supersede others, and `guard` must keep the later tombstones.
   Compaction(std::shared_ptr<Partition> partition, FileCache* files, const LogTime* time,
-             std::optional<int64_t> end, TombstoneGuard* guard = nullptr);
+             std::optional<int64_t> end, TombstoneGuard* guard = nullptr,
+             int64_t replacing_end = kMaxOffset);
 
   // Performs the next step, which reads about `max_bytes`. Returns whether the compaction is
   // complete. An error also ends the compaction. When it ends, the result is stored in the

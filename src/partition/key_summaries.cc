@@ -209,6 +209,10 @@ bool KeySummaries::Install(const KeySummaryBuilder& built) {
 void KeySummaries::Stop() {
   MutexLock merge_lock(&merge_mutex_);
   stopped_ = true;
+  if (builder_ != nullptr) {
+    RemoveIfExists(files_->file_system(), builder_->path() + std::string(kTemporarySuffix))
+        .IgnoreError();
+  }
   builder_.reset();
 }
 

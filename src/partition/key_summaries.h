@@ -16,8 +16,8 @@
 // - Summaries are optional. Segments that no valid summary covers are searched individually.
 //
 // A merge writes the new summary before it deletes the old ones, so summaries temporarily need up
-// to twice their usual space: 12 to 24 bytes for each distinct key of a segment (12 if every record
-// has a different key).
+// to twice their usual space: 13 to 26 bytes for each distinct key of a segment (13 if every record
+// has a different key), and 28 for each listed record.
 #pragma once
 
 #include <cstdint>

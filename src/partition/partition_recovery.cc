@@ -37,6 +37,7 @@ bool IsStray(std::string_view name, absl::Span<const SegmentName> segments) {
   if (!segment.has_value()) return false;
   if (suffix.ends_with(kTemporarySuffix)) return true;
   return (suffix == ".index" || suffix == ".timeindex" || suffix == ".keyindex" ||
+          suffix == ".keyindex" + std::string(kPartialIndexSuffix) ||
           suffix == kKeySummarySuffix) &&
          !std::binary_search(segments.begin(), segments.end(), *segment);
 }

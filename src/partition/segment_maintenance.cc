@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "fmt/format.h"
+#include "segment/partial_key_index.h"
 #include "segment/segment.h"
 
 namespace eventlog::inline v1::internal {
@@ -61,6 +62,31 @@ void SegmentMaintenance::TrimIfIdle() {
   }
   const absl::Status trimmed = partition_.segments_.Trim();
   if (!trimmed.ok()) partition_.SegmentFailed(trimmed).IgnoreError();  // may poison the log
+}
+
+bool SegmentMaintenance::IndexNewKeys() {
+  if (!partition_.config().has_keys) return false;
+  MutexLock maintenance_lock(&maintenance_mutex_);
+  std::vector<std::shared_ptr<Segment>> segments;
+  int64_t end_offset = 0;
+  {
+    MutexLock segment_lock(&partition_.segment_mutex_);
+    if (partition_.segments_.TakeAppended()) segments = partition_.segments_.segments();
+    if (segments.empty()) return false;
+    end_offset = segments.back()->next_offset();
+  }
+  bool has_written = UpdatePartialKeyIndex(segments.back(), end_offset);
+  // BuildNextIndex indexes older segments, without delaying checkpoints.
+  constexpr std::size_t kMaxRolled = 2;
+  for (std::size_t age = 1; age < segments.size() && age <= kMaxRolled; ++age) {
+    Segment& segment = *segments[segments.size() - 1 - age];
+    if (!IsWorthIndexing(segment.next_offset() - segment.base_offset(), segment.end_position()) ||
+        !segment.Keys()->Prepare().value_or(false)) {
+      break;
+    }
+    has_written = true;
+  }
+  return has_written;
 }
 
 RetentionView SegmentMaintenance::retention_view() const {

@@ -60,6 +60,12 @@ class SegmentMaintenance {
   // unsealed records. Otherwise thousands of idle partitions would occupy up to 128 KiB each.
   void TrimIfIdle();
 
+  // --- key lookups
+  // Indexes the keys of the newest records, if there are many, so that the next process need not.
+  // Accesses no file if nothing was appended since the last call. Returns whether it wrote an
+  // index.
+  bool IndexNewKeys();
+
   // --- retention
   RetentionView retention_view() const;
   // Deletes the segments that lie completely below the log start, and reports that to the observer.

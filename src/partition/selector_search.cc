@@ -86,6 +86,7 @@ absl::StatusOr<std::vector<SelectorSearch::Match>> SelectorSearch::Merge(KeyWind
   };
   std::make_heap(heap.begin(), heap.end(), is_later);
   std::vector<Match> matches;
+  if (!heap.empty()) matches.reserve(heap.front().next.size());
   for (std::size_t records = 0; !heap.empty();) {
     const KeyCandidate candidate = heap.front().next.front();
     const bool is_new = matches.empty() || matches.back().candidate.offset != candidate.offset;
@@ -133,7 +134,9 @@ absl::Status SelectorSearch::Run(absl::FunctionRef<void(const KeyedRecord&)> vis
     bytes += found.batch.records.size();
     visit(found);
   };
-  for (Candidates step; unread != matches.end() && bytes < kManagedReadBytes; step.clear()) {
+  Candidates step;
+  step.reserve(std::min(matches.size(), kRecordsPerStep));
+  for (; unread != matches.end() && bytes < kManagedReadBytes; step.clear()) {
     for (; unread != matches.end(); ++unread) {
       if (!step.empty() && step.back().offset == unread->candidate.offset) continue;
       if (step.size() == kRecordsPerStep) break;

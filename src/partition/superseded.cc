@@ -36,8 +36,8 @@ void SortOffsets(std::vector<uint32_t>* offsets) {
 }  // namespace
 
 SupersededRecords::SupersededRecords(const std::vector<std::shared_ptr<Segment>>& segments,
-                                     const Transactions* transactions)
-    : transactions_(transactions) {
+                                     const Transactions* transactions, int64_t replacing_end)
+    : transactions_(transactions), replacing_end_(replacing_end) {
   sources_.reserve(segments.size());
   for (const auto& segment : segments) {
     sources_.push_back({.segment = segment, .index = segment->Keys()});
@@ -140,7 +140,8 @@ absl::StatusOr<bool> SupersededRecords::Find(int64_t max_entries) {
       EVENTLOG_RETURN_IF_ERROR(Advance());
       continue;
     }
-    if (any_merged_ && next.key == last_.key) {
+    if (any_merged_ && next.key == last_.key &&
+        source.segment->base_offset() + source.entries.front().offset_delta < replacing_end_) {
       Source& older = sources_[last_.source];
       older.is_superseded[last_entry_] = true;
       ++older.superseded;

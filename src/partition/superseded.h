@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "format/key_index_file.h"
+#include "format/record_batch.h"
 #include "partition/transactions.h"
 #include "segment/key_index.h"
 
@@ -26,9 +27,9 @@ class Segment;
 class SupersededRecords {
  public:
   // `segments` must be rolled, oldest first, and contain no open transaction. `transactions` must
-  // outlive this object.
+  // outlive this object. Only records below `replacing_end` supersede others.
   SupersededRecords(const std::vector<std::shared_ptr<Segment>>& segments,
-                    const Transactions* transactions);
+                    const Transactions* transactions, int64_t replacing_end = kMaxOffset);
 
   // Examines up to `max_entries` more records, or builds one missing key index. Returns whether all
   // records have been examined. The methods below may be called only after that.
@@ -79,6 +80,7 @@ class SupersededRecords {
   absl::Status Advance();
 
   const Transactions* const transactions_;
+  const int64_t replacing_end_;
   std::vector<Source> sources_;
   std::size_t opened_ = 0;
   std::vector<Head> heads_;     // a min-heap

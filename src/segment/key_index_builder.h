@@ -6,11 +6,12 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "format/file_names.h"
 #include "io/file_cache.h"
 
 namespace eventlog::inline v1::internal {
 
-// Identifies a rolled segment and its key index file.
+// Identifies the first `segment_bytes` of a segment, and their key index file.
 struct KeyIndexPlace {
   std::string data_path;
   std::string index_path;
@@ -18,6 +19,8 @@ struct KeyIndexPlace {
   int64_t base_offset = 0;
   int64_t segment_bytes = 0;
   bool indexes_headers = false;
+
+  std::string partial_path() const { return index_path + std::string(kPartialIndexSuffix); }
 };
 
 // Durably writes the index, replacing any older one. Holds at most `max_entries` in memory. More

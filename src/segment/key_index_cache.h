@@ -2,7 +2,7 @@
 // summaries use. Eviction follows the CLOCK algorithm.
 //
 // That limit is 32 MiB. It does not cover the in-memory index of a partition's newest one or two
-// segments, which the first key lookup builds. If segments roll early, that index can span more of
+// segments, which the first key lookup begins. If segments roll early, that index can span more of
 // them, up to about 524,288 records. It uses up to 48 bytes per record and 64 bytes per batch.
 #pragma once
 

@@ -88,12 +88,12 @@ void KeySummary::DropFilter(KeyIndexCache* cache) const {
 // fill whole pages and push later entries far back. An exponential search followed by a binary
 // search limits the number of reads in that case.
 absl::StatusOr<uint64_t> KeySummary::Seek(uint64_t entry, KeySummaryPage* page) const {
-  uint64_t low = header_.HomePage(entry);  // the result is in [low, high]
-  uint64_t high = header_.page_count - 1;
+  uint64_t low = header_.HomeIndex(entry);  // the result is in [low, high]
+  uint64_t high = header_.entry_pages() - 1;
   for (uint64_t step = 0;; step = std::min(2 * step + 1, header_.page_count)) {
     const uint64_t probe = low + std::min(step, (high - low) / 2);
-    EVENTLOG_RETURN_IF_ERROR(ReadPages(probe, {page, 1}));
-    if (page->slots.back() < entry && probe < high) {
+    EVENTLOG_RETURN_IF_ERROR(ReadPages(header_.EntryPage(probe), {page, 1}));
+    if (page->slots[header_.entries_per_page() - 1] < entry && probe < high) {
       low = probe + 1;
     } else if (probe == low || page->slots.front() < entry) {
       return probe;
@@ -104,20 +104,38 @@ absl::StatusOr<uint64_t> KeySummary::Seek(uint64_t entry, KeySummaryPage* page) 
 }
 
 absl::Status KeySummary::Find(const KeyHash& key,
-                              absl::FunctionRef<bool(std::size_t age)> visit) const {
+                              absl::FunctionRef<bool(const SummarySlot&)> visit) const {
   const uint64_t first = SummaryEntryOf(key);
+  const auto visit_key = [&](const SummarySlot& slot) {
+    return slot.entry < first || (slot.entry - first < kMaxSummarySegments && visit(slot));
+  };
   KeySummaryPage page;
-  EVENTLOG_ASSIGN_OR_RETURN(uint64_t number, Seek(first, &page));
-  for (;;) {
-    for (const uint64_t slot : page.slots) {
-      if (slot < first) continue;
-      if (slot - first >= kMaxSummarySegments || !visit(AgeOfSummaryEntry(slot))) {
-        return absl::OkStatus();
-      }
-    }
-    if (++number == header_.page_count) return absl::OkStatus();
-    EVENTLOG_RETURN_IF_ERROR(ReadPages(number, {&page, 1}));
+  EVENTLOG_ASSIGN_OR_RETURN(uint64_t index, Seek(first, &page));
+  while (header_.ForEachSlot(page, visit_key) &&
+         page.slots[header_.entries_per_page() - 1] != kUnusedSummarySlot &&
+         ++index < header_.entry_pages()) {
+    EVENTLOG_RETURN_IF_ERROR(ReadPages(header_.EntryPage(index), {&page, 1}));
   }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<SummaryRecord> KeySummary::RecordCursor::At(const KeySummary& summary,
+                                                           uint64_t number) {
+  constexpr uint64_t kPagesPerRead = 8;
+  const KeySummaryHeader& header = summary.header();
+  const uint64_t page = number / kSummaryRecordsPerPage;
+  if (page >= header.record_pages) {
+    return Corrupt(kKeySummaryFormat.name, "an entry lists a record that does not exist");
+  }
+  if (const uint64_t first = page - page % kPagesPerRead;
+      summary_ != &summary || first_page_ != first) {
+    summary_ = nullptr;
+    pages_.resize(static_cast<std::size_t>(std::min(kPagesPerRead, header.record_pages - first)));
+    EVENTLOG_RETURN_IF_ERROR(summary.ReadPages(header.RecordPage(first), absl::MakeSpan(pages_)));
+    summary_ = &summary;
+    first_page_ = first;
+  }
+  return pages_[static_cast<std::size_t>(page - first_page_)].Record(number);
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -41,11 +41,22 @@ class KeySummary {
   // Frees the in-memory key filter. Call it once a newer summary has replaced this one.
   void DropFilter(KeyIndexCache* cache) const;
   // Calls `visit` for each segment that may contain the key, newest first, until it returns false.
-  // `age` identifies the segment: 0 is the newest one that the summary covers. The caller must
-  // check that `age` is below table().size().
-  absl::Status Find(const KeyHash& key, absl::FunctionRef<bool(std::size_t age)> visit) const;
+  // The caller must check that the entry's age is below table().size().
+  absl::Status Find(const KeyHash& key, absl::FunctionRef<bool(const SummarySlot&)> visit) const;
   // Reads and verifies consecutive pages.
   absl::Status ReadPages(uint64_t first, absl::Span<KeySummaryPage> pages) const;
+
+  // Reads the records that entries list. Neighboring records share one read. Not thread-safe.
+  class RecordCursor {
+   public:
+    // All summaries that are passed to one cursor must outlive it.
+    absl::StatusOr<SummaryRecord> At(const KeySummary& summary, uint64_t number);
+
+   private:
+    const KeySummary* summary_ = nullptr;  // null unless pages_ is valid
+    uint64_t first_page_ = 0;              // among the record pages
+    std::vector<KeySummaryPage> pages_;
+  };
 
  private:
   struct Filter : KeyIndexCache::Entry {
@@ -61,7 +72,7 @@ class KeySummary {
   }
   absl::Status LoadFilter(KeyIndexCache* cache) const EVENTLOG_LOCKS(mutex_);
   // Reads the page that holds the first entry greater than or equal to `entry`, and returns its
-  // page number.
+  // index among the entry pages.
   absl::StatusOr<uint64_t> Seek(uint64_t entry, KeySummaryPage* page) const;
 
   FileCache* const files_;

@@ -11,8 +11,8 @@ namespace eventlog::inline v1::internal {
 namespace {
 
 constexpr std::size_t kIndexPagesPerRead = 4;      // 40 KiB
-constexpr uint64_t kSummaryPagesPerRead = 128;     // 64 KiB
-constexpr std::size_t kEntriesPerWrite = 1 << 15;  // about 350 KiB
+constexpr uint64_t kSummaryPagesPerRead = 32;      // 16 KiB
+constexpr std::size_t kEntriesPerWrite = 1 << 15;  // 0.4 to 1.3 MiB
 
 }  // namespace
 
@@ -35,8 +35,6 @@ absl::StatusOr<std::unique_ptr<KeySummaryBuilder>> KeySummaryBuilder::Create(
     Input& input = builder->inputs_.emplace_back(Input{.range = range, .age = end - range.end});
     if (range.summary == nullptr) {
       input.cursor.emplace(segments[range.begin]->Keys(), kIndexPagesPerRead);
-    } else {
-      input.next_page = range.summary->header().filter_pages();
     }
   }
   return builder;
@@ -63,7 +61,10 @@ absl::StatusOr<bool> KeySummaryBuilder::WriteStep(std::size_t max_entries) {
   for (std::size_t merged = 0; merged < max_entries && !done; merged += kEntriesPerWrite) {
     EVENTLOG_RETURN_IF_ERROR(Merge(kEntriesPerWrite));
     done = heads_.empty();
-    if (done) encoder_.Finish();
+    if (done) {
+      listing_.Flush();
+      encoder_.Finish();
+    }
     for (const KeySummaryEncoder::Piece& piece : encoder_.TakePieces()) {
       if (!piece.bytes.empty())
         EVENTLOG_RETURN_IF_ERROR(file->WriteAt(piece.position, {piece.bytes}));
@@ -85,11 +86,10 @@ absl::Status KeySummaryBuilder::Merge(std::size_t max_entries) {
     // operations, until another input has a smaller entry.
     const uint64_t limit = heads_.empty() ? kUnusedSummarySlot : heads_.front().first;
     Input& input = inputs_[index];
-    for (; input.next_entry < input.entries.size(); ++input.next_entry, ++merged) {
-      const uint64_t entry = input.entries[input.next_entry];
-      if (entry > limit) break;
-      if (entry != last_entry_) encoder_.Add(entry);
-      last_entry_ = entry;
+    for (; input.next_item < input.items.size(); ++input.next_item, ++merged) {
+      const SummaryItem& item = input.items[input.next_item];
+      if (item.entry > limit) break;
+      listing_.Add(item);
     }
     EVENTLOG_RETURN_IF_ERROR(PushHead(index));
   }
@@ -98,14 +98,15 @@ absl::Status KeySummaryBuilder::Merge(std::size_t max_entries) {
 
 absl::Status KeySummaryBuilder::PushHead(std::size_t index) {
   Input* const input = &inputs_[index];
-  while (input->next_entry == input->entries.size()) {
-    input->entries.clear();
-    input->next_entry = 0;
-    EVENTLOG_ASSIGN_OR_RETURN(const bool more,
-                              input->cursor.has_value() ? ReadIndex(input) : ReadSummary(input));
-    if (!more) return absl::OkStatus();
+  while (input->next_item == input->items.size()) {
+    input->items.clear();
+    input->next_item = 0;
+    const absl::StatusOr<bool> more =
+        input->cursor.has_value() ? ReadIndex(input) : ReadSummary(input);
+    if (!more.ok()) failed_input_ = input->range.summary.get();
+    if (!more.value_or(false)) return more.status();
   }
-  heads_.emplace_back(input->entries[input->next_entry], index);
+  heads_.emplace_back(input->items[input->next_item].entry, index);
   std::push_heap(heads_.begin(), heads_.end(), std::greater<>());
   return absl::OkStatus();
 }
@@ -113,28 +114,37 @@ absl::Status KeySummaryBuilder::PushHead(std::size_t index) {
 absl::StatusOr<bool> KeySummaryBuilder::ReadIndex(Input* input) {
   EVENTLOG_ASSIGN_OR_RETURN(const absl::Span<const KeyEntry> entries, input->cursor->Next());
   for (const KeyEntry& entry : entries) {
-    input->entries.push_back(SummaryEntryOf(entry.key()) + input->age);
+    input->items.push_back(
+        {SummaryEntryOf(entry.key()) + input->age, SummaryRecord{entry.offset_delta, entry.place}});
   }
   return !entries.empty();
 }
 
 absl::StatusOr<bool> KeySummaryBuilder::ReadSummary(Input* input) {
   const KeySummary& summary = *input->range.summary;
-  std::vector<KeySummaryPage> pages(static_cast<std::size_t>(
-      std::min(kSummaryPagesPerRead, summary.header().page_count - input->next_page)));
+  const KeySummaryHeader& header = summary.header();
+  // The record pages lie between the home pages and the other entry pages.
+  const uint64_t end =
+      input->next_page < header.home_pages ? header.home_pages : header.entry_pages();
+  std::vector<KeySummaryPage> pages(
+      static_cast<std::size_t>(std::min(kSummaryPagesPerRead, end - input->next_page)));
   if (pages.empty()) return false;
-  if (absl::Status read = summary.ReadPages(input->next_page, absl::MakeSpan(pages)); !read.ok()) {
-    failed_input_ = &summary;
-    return read;
-  }
+  EVENTLOG_RETURN_IF_ERROR(
+      summary.ReadPages(header.EntryPage(input->next_page), absl::MakeSpan(pages)));
   input->next_page += pages.size();
-  for (const KeySummaryPage& page : pages) {
-    for (const uint64_t slot : page.slots) {
-      // Skips unused slots, and the entries of segments that were deleted or compacted.
-      if (AgeOfSummaryEntry(slot) < input->range.size()) {
-        input->entries.push_back(slot + input->age);
-      }
+  absl::Status read;
+  const auto add = [&](const SummarySlot& slot) {
+    if (AgeOfSummaryEntry(slot.entry) >= input->range.size()) return true;  // deleted or compacted
+    if (slot.record_count == 0) input->items.push_back({slot.entry + input->age});
+    for (uint64_t i = 0; i < slot.record_count && read.ok(); ++i) {
+      const auto record = input->records.At(summary, slot.first_record + i);
+      read = record.status();
+      if (read.ok()) input->items.push_back({slot.entry + input->age, *record});
     }
+    return read.ok();
+  };
+  for (const KeySummaryPage& page : pages) {
+    if (!header.ForEachSlot(page, add)) return read;
   }
   return true;
 }

@@ -15,6 +15,7 @@
 #include "format/key_summary_file.h"
 #include "segment/key_summary.h"
 #include "segment/segment.h"
+#include "segment/summary_listing.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -53,9 +54,10 @@ class KeySummaryBuilder {
     SegmentRange range;
     std::size_t age = 0;                          // age of its newest segment in the new summary
     std::optional<KeyIndex::Cursor> cursor = {};  // used if the range has no summary
-    uint64_t next_page = 0;                       // used if the range has a summary
-    std::vector<uint64_t> entries = {};           // buffered; empty at the end of the input
-    std::size_t next_entry = 0;
+    uint64_t next_page = 0;  // among the entry pages, if the range has a summary
+    KeySummary::RecordCursor records = {};
+    std::vector<SummaryItem> items = {};  // buffered; empty at the end of the input
+    std::size_t next_item = 0;
   };
   using Head = std::pair<uint64_t, std::size_t>;  // the next entry of an input, and its index
 
@@ -70,14 +72,14 @@ class KeySummaryBuilder {
   // ReadIndex and ReadSummary buffer the input's next entries. They return false at the end of the
   // input.
   static absl::StatusOr<bool> ReadIndex(Input* input);
-  absl::StatusOr<bool> ReadSummary(Input* input);
+  static absl::StatusOr<bool> ReadSummary(Input* input);
 
   FileCache* const files_;
   const std::string path_;
   KeySummaryEncoder encoder_;
+  SummaryListing listing_{&encoder_};
   std::vector<Input> inputs_;
   std::vector<Head> heads_;  // a min-heap
-  uint64_t last_entry_ = kUnusedSummarySlot;
   bool started_ = false;
   const KeySummary* failed_input_ = nullptr;
 };

@@ -69,27 +69,27 @@ const RecordLocator::Batch* RecordLocator::BatchOf(int64_t offset) const {
 
 // The entries of records_ that are needed are far apart in memory. They are prefetched in groups,
 // so that their CPU cache misses overlap.
-void RecordLocator::Find(absl::Span<const int64_t> offsets, absl::Span<RecordPlace> places) const {
+void RecordLocator::Find(absl::Span<WantedRecord> records) const {
   std::array<const Batch*, 64> batches;
-  for (std::size_t first = 0; first < offsets.size(); first += batches.size()) {
-    const absl::Span<const int64_t> group = offsets.subspan(first, batches.size());
+  for (std::size_t first = 0; first < records.size(); first += batches.size()) {
+    const absl::Span<WantedRecord> group = records.subspan(first, batches.size());
     MutexLock lock(&mutex_);
     for (std::size_t i = 0; i < group.size(); ++i) {
-      batches[i] = BatchOf(group[i]);
-      if (batches[i] != nullptr) __builtin_prefetch(&records_[batches[i]->IndexOf(group[i])]);
+      const int64_t offset = group[i].offset;
+      batches[i] = group[i].place.position == 0 ? BatchOf(offset) : nullptr;
+      if (batches[i] != nullptr) __builtin_prefetch(&records_[batches[i]->IndexOf(offset)]);
     }
     for (std::size_t i = 0; i < group.size(); ++i) {
-      places[first + i] = {};
       if (batches[i] == nullptr) continue;
       const Batch& batch = *batches[i];
-      const std::size_t index = batch.IndexOf(group[i]);
+      const std::size_t index = batch.IndexOf(group[i].offset);
       const uint32_t position =
           index == batch.first_record ? batch.position : records_[index - 1].end_position;
-      places[first + i] = {.position = position,
-                           .bytes = records_[index].end_position - position,
-                           .base_timestamp_ms = batch.base_timestamp_ms,
-                           .leader_epoch = batch.leader_epoch,
-                           .record_hash = records_[index].hash};
+      group[i].place = {.position = position,
+                        .bytes = records_[index].end_position - position,
+                        .base_timestamp_ms = batch.base_timestamp_ms,
+                        .leader_epoch = batch.leader_epoch,
+                        .record_hash = records_[index].hash};
     }
   }
 }

@@ -15,6 +15,15 @@
 
 namespace eventlog::inline v1::internal {
 
+class Segment;
+
+// A record that a key lookup is about to read.
+struct WantedRecord {
+  int64_t offset = 0;
+  RecordPlace place = {};
+  const Segment* segment = nullptr;  // null if the partition has none
+};
+
 // Returns the location of `record`, which points into batch.records. The result is empty if the
 // record cannot be read without the rest of its batch.
 RecordPlace PlaceOfRecord(const StoredBatch& batch, std::string_view record,
@@ -26,9 +35,8 @@ class RecordLocator {
   // Adds the records of a batch. Ignores a batch that was added before, has offset gaps, or whose
   // records cannot be read individually.
   void Add(const StoredBatch& batch, uint64_t identity_seed);
-  // Stores the location of each of `offsets` in `places`. A location is empty if the record's batch
-  // was not added.
-  void Find(absl::Span<const int64_t> offsets, absl::Span<RecordPlace> places) const;
+  // Fills in the empty locations of the records whose batches were added.
+  void Find(absl::Span<WantedRecord> records) const;
 
  private:
   struct Batch {

@@ -54,8 +54,9 @@ absl::StatusOr<ScanResult> ScanSegment(File* file, const std::string& path, uint
                                        int64_t position, int64_t next_offset, int32_t max_epoch,
                                        bool allow_gaps,
                                        const std::function<absl::Status(const StoredBatch&)>& visit,
-                                       bool needs_records) {
-  EVENTLOG_ASSIGN_OR_RETURN(const int64_t size, file->Size());
+                                       bool needs_records, int64_t max_position) {
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t file_bytes, file->Size());
+  const int64_t size = std::min(file_bytes, max_position);
   ScanResult result;
   result.end_position = position;
   result.next_offset = next_offset;

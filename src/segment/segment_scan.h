@@ -31,7 +31,7 @@ inline constexpr int32_t kAnyEpoch = std::numeric_limits<int32_t>::max();  // no
 
 // Scans and verifies batches from `position`, where the batch with base offset `next_offset` should
 // start. Stops at the first "hole", which is one of:
-// - the end of the file, zeros or corrupt bytes;
+// - the end of the file, `max_position`, zeros or corrupt bytes;
 // - a batch whose base offset is below the expected one or, unless `allow_gaps` is set, above it;
 // - a batch whose leader epoch is above `max_epoch`.
 //
@@ -42,6 +42,6 @@ absl::StatusOr<ScanResult> ScanSegment(
     File* file, const std::string& path, uint64_t identity_seed, int64_t position,
     int64_t next_offset, int32_t max_epoch, bool allow_gaps,
     const std::function<absl::Status(const StoredBatch&)>& visit = nullptr,
-    bool needs_records = true);
+    bool needs_records = true, int64_t max_position = INT64_MAX);
 
 }  // namespace eventlog::inline v1::internal

@@ -176,8 +176,10 @@ void Supervisor::CountTries(std::vector<FailingRecord>* failing) const {
 void Supervisor::StoreHealth(const RunStatus& status) {
   if (options_.name.empty() || status.state == State::kStandby || !work_->HoldsName()) return;
   using Stored = HealthReport::State;
-  HealthReport report = {
-      .name = options_.name, .kind = options_.kind, .table_id = work_->TableId()};
+  HealthReport report = {.name = options_.name,
+                         .kind = options_.kind,
+                         .table_id = work_->TableId(),
+                         .backlog = work_->Backlog()};
   if (!status.error.ok()) {
     report.state = status.state == State::kStopped ? Stored::kStopped : Stored::kRetrying;
     report.error = ToStd(status.error.message());

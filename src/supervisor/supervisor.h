@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -64,6 +65,8 @@ class Supervised {
   virtual bool HoldsName() = 0;
   // See HealthReport::table_id.
   virtual std::string TableId() { return {}; }
+  // See HealthReport::backlog.
+  virtual std::optional<SourceBacklog> Backlog() { return std::nullopt; }
   // Processes one batch. Before it returns an error, it discards whatever a retry must not use.
   virtual absl::Status Step(const StepRequest& request, StepResult* result) = 0;
   // Called with the outcome of each step, before a CatchUp returns.

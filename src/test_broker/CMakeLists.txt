@@ -22,5 +22,7 @@ eventlog_component(kafka
     registry/protobuf_descriptor.cc registry/protobuf_parser.cc registry/protobuf_text.cc
     registry/registry_error.cc registry/registry_request.cc registry/registry_routes.cc
     registry/schema.cc registry/schema_json.cc registry/schema_registry.cc test_broker.cc)
+# The archive is complete, for programs that name it to the linker themselves.
+target_sources(eventlog_kafka PRIVATE $<TARGET_OBJECTS:eventlog_kafka_server>)
 # As for eventlog::kafka_server.
 target_compile_options(eventlog_kafka PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)

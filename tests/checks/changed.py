@@ -21,7 +21,7 @@ PYTHON_TESTS = {
     "_jobs": "test_(job.*|task.*|schedules|overlap)",
     "_serialization": "test_(event_classes|task_values|topics)",
     "_worker": "test_(work.*|schedules|tasks)",
-    "django": "test_django",
+    "django": "test_django.*",
     "eventsourcing": "test_eventsourcing",
 }
 # The test folders that are not named after their source folder.

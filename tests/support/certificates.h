@@ -9,15 +9,17 @@
 
 namespace eventlog::test {
 
-// Generates a self-signed certificate for 127.0.0.1. `purposes` is its extended key usage, such as
+// Generates a self-signed certificate for `address`. `purposes` is its extended key usage, such as
 // "serverAuth,clientAuth". `lock` has the openssl options for encrypting its key. `path` is the
 // prefix of the file names.
 inline TlsOptions Certify(const std::string& path, const std::string& purposes,
-                          const std::string& lock = "-nodes") {
+                          const std::string& lock = "-nodes",
+                          const std::string& address = "127.0.0.1") {
   const std::string command =
       "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -days 2 -subj /CN=a "
-      "-addext subjectAltName=IP:127.0.0.1 -addext extendedKeyUsage=" +
-      purposes + " " + lock + " -keyout '" + path + ".key' -out '" + path + ".pem' 2>/dev/null";
+      "-addext subjectAltName=IP:" +
+      address + " -addext extendedKeyUsage=" + purposes + " " + lock + " -keyout '" + path +
+      ".key' -out '" + path + ".pem' 2>/dev/null";
   REQUIRE(std::system(command.c_str()) == 0);
   return {.certificate_file = path + ".pem",
           .private_key_file = path + ".key",

@@ -44,7 +44,7 @@ class ViewDatabase {
   // Ends the transaction without its changes.
   virtual void Rollback() = 0;
 
-  // The remaining methods are optional. All but Drop are called in a transaction.
+  // The remaining methods are optional. All but Purge and Drop are called in a transaction.
 
   // Returns the view's claim. By default nullopt: the log then stores the claim, so the projection
   // detects a new version or query, but neither another log nor a lost checkpoint.
@@ -62,6 +62,9 @@ class ViewDatabase {
   [[nodiscard]] virtual absl::Status SetSavepoint() { return absl::UnimplementedError(""); }
   // Undoes the changes since SetSavepoint.
   [[nodiscard]] virtual absl::Status RollbackToSavepoint() { return absl::UnimplementedError(""); }
+  // Removes the remains of deleted rows from the database's files. Called at the start, and after a
+  // transaction with an erasure. Events are applied between retries, so it must not wait for long.
+  [[nodiscard]] virtual absl::Status Purge() { return absl::OkStatus(); }
   // Deletes the checkpoint and the claim, for DropView. By default it commits the checkpoint -1.
   [[nodiscard]] virtual absl::Status Drop(std::string_view name) {
     if (const absl::StatusOr<int64_t> begun = Begin(name); !begun.ok()) return begun.status();

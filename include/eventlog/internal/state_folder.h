@@ -43,6 +43,10 @@ struct StateFolder {
                     StreamMark* mark) const;
 };
 
+// Like EventStore::Execute, for a handler that only reads. It also works on a follower.
+absl::Status ExecuteReadOnly(const EventStore& store,
+                             absl::FunctionRef<absl::Status(Command&)> handler);
+
 // Keeps the states of the most recently used streams. A state is never copied: one caller at a time
 // takes it, and puts it back. Thread-safe.
 class StateCache {

@@ -23,6 +23,7 @@ struct ViewDefinition {
   int32_t version = 1;
   EventQuery query = {};
   bool can_reset = false;  // the application has a handler that empties the view
+  bool is_local = false;   // see ProjectionOptions::local
 };
 
 // What the transaction that has loaded the checkpoint must store.
@@ -33,8 +34,8 @@ struct ViewPlan {
 };
 
 // Not thread-safe. Methods may block on the disk. With kConfigMismatch, another release may be able
-// to continue, so the caller must release the view's name before it retries. In a read-only log,
-// only the claim is used.
+// to continue, so the caller must release the view's name before it retries. For a local view and
+// in a read-only log, only the claim is used.
 class ViewCoordinator {
  public:
   ViewCoordinator(const EventStore& store, const ViewDefinition& definition);

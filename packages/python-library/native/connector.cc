@@ -58,6 +58,11 @@ class Member {
     Run([&] { return eventlog::EndAdoption(log_, report_.name); });
   }
 
+  // For the following reports.
+  void NoteBacklog(int64_t rows, int64_t oldest_ms) {
+    report_.backlog = {rows, absl::FromUnixMillis(oldest_ms)};
+  }
+
   void Report(std::string kind, const nb::str& error, std::string reason, bool is_stopped,
               const std::vector<RecordTuple>& records, std::string table_id) {
     using enum HealthReport::State;
@@ -67,7 +72,8 @@ class Member {
                .state = is_stopped ? kStopped : (text.size() == 0 ? kRunning : kRetrying),
                .error = std::string(text.c_str(), text.size()),
                .reason = std::move(reason),
-               .table_id = std::move(table_id)};
+               .table_id = std::move(table_id),
+               .backlog = report_.backlog};
     for (const auto& [topic, partition, offset, tries] : records) {
       report_.records.push_back({topic, partition, offset, tries});
     }
@@ -131,6 +137,7 @@ void BindConnector(nb::module_& module) {
       .def("write", &Member::Write)
       .def("is_adopting", &Member::IsAdopting)
       .def("end_adoption", &Member::EndAdoption)
+      .def("note_backlog", &Member::NoteBacklog)
       .def("report", &Member::Report)
       .def("close", &Member::Close, nb::arg("keeps_report") = false);
   module.def("request_adoption", [](OpenLog& open, const std::string& name) {

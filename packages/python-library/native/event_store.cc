@@ -237,6 +237,18 @@ void BindEventStore(nb::module_& module) {
       .def("names", ListNames)
       .def("lags", ListLags)
       .def("overdue", ListOverdue)
+      .def("last_erasure",
+           [](Store store) {
+             const std::vector<ErasureSummary> all = Run([&] { return store.ListErasures(); });
+             return all.empty() ? kStartPosition : all.back().position;
+           })
+      .def("check_erasures",
+           [](Store store) {
+             Run([&] {
+               const absl::StatusOr<EventStoreDescription> now = store.Describe();
+               return now.ok() ? now->erasure_error : absl::OkStatus();
+             });
+           })
       .def("wait_for",
            [](Store store, const std::string& name, int64_t position, double seconds) {
              Run([&] { return store.WaitFor(name, position, absl::Seconds(seconds)); });

@@ -20,6 +20,7 @@ int LevelOf(LogEvent::Kind kind) {
     case LogEvent::Kind::kErasureIncomplete:
     case LogEvent::Kind::kRetentionHeld:
     case LogEvent::Kind::kHeldBack:
+    case LogEvent::Kind::kOneCopy:
       return kWarning;
     default:
       return kError;

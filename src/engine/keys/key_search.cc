@@ -111,6 +111,8 @@ void KeySearch::AddPartitionsWithMisplacedRecords() {
     if (!newest.ok() || newest->has_value() || lookup.met_open() ||
         !topic_.partition(partition)->external().CheckReadable().ok()) {
       sources_.push_back({partition, 0});
+    } else {
+      without_key_.push_back({partition, lookup.seen_end(), lookup.hash()});
     }
   }
 }
@@ -155,6 +157,10 @@ absl::Status KeySearch::AwaitAppended() const {
                                       topic_.partition(source.partition),
                                       LookupIn(source.partition).hash()));
   }
+  for (const Searched& searched : without_key_) {
+    EVENTLOG_RETURN_IF_ERROR(
+        AwaitKey(topic_.engine()->journal(), topic_.partition(searched.partition), searched.hash));
+  }
   return absl::OkStatus();
 }
 
@@ -174,6 +180,12 @@ absl::StatusOr<KeySearch::FoundList> KeySearch::FindNewestOfEach(
                           .key_hash = lookup.hash(),
                           .topic_partitions = &topic_.partitions(),
                           .partition_count = static_cast<std::size_t>(count_)});
+  }
+  if (unchanged == nullptr) return found;
+  for (const Searched& searched : without_key_) {
+    unchanged->push_back({.partition = topic_.partition(searched.partition).get(),
+                          .unchanged_from = searched.end,
+                          .key_hash = searched.hash});
   }
   return found;
 }

@@ -4,7 +4,8 @@
 //
 // A compacted topic without key.index accepts a key in any partition, for example from a Kafka
 // client with a different partitioner. The search finds such misplaced records by looking up the
-// key in every other partition too.
+// key in every other partition too. A conditional append repeats the search if any partition
+// receives the key in between.
 //
 // Offsets do not order the records of different partitions. Their order follows from the first of
 // these rules that applies; if none does, the search fails with kAmbiguousKey:
@@ -101,6 +102,12 @@ class KeySearch {
     int32_t partition = 0;
     int32_t max_count = 0;
   };
+  // Another partition, which has no record of the key below `end`.
+  struct Searched {
+    int32_t partition = 0;
+    int64_t end = 0;
+    uint64_t hash = 0;
+  };
   using FoundList = absl::InlinedVector<Found, 1>;
 
   void AddFormerPartitions(int32_t hash, int32_t max_former_count);
@@ -135,6 +142,7 @@ class KeySearch {
   const std::string_view key_;
   const int32_t count_;                     // partition count when the search began
   absl::InlinedVector<Source, 4> sources_;  // by descending max_count
+  absl::InlinedVector<Searched, 4> without_key_;
   mutable const Partition* open_in_ = nullptr;
 };
 

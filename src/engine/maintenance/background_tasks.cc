@@ -29,6 +29,9 @@ BackgroundTasks::BackgroundTasks(const TasksEnvironment& environment)
       seal_task_(environment_.scheduler->Add([this] { SealAged(); })),
       journal_task_(environment_.scheduler->Add([this] { MaintainJournal(); })),
       keys_task_(environment_.scheduler->Add([this] { IndexKeys(); })),
+      new_keys_task_(environment_.scheduler->Add([this] {
+        if (IndexNewKeys(1)) environment_.scheduler->Schedule(new_keys_task_, absl::ZeroDuration());
+      })),
       writeback_task_(environment_.scheduler->Add(
           [this] { environment_.storage->files()->StartWriteback(kMinWritebackBytes); })) {}
 
@@ -109,6 +112,9 @@ void BackgroundTasks::MakeCheckpoint() {
   Checkpointer* const checkpointer = environment_.checkpointer;
   const absl::Status made =
       needs_checkpoint_.exchange(false) ? checkpointer->Make() : checkpointer->MakePeriodic();
+  if (made.ok() && !environment_.options->memory && IndexNewKeys(1)) {
+    environment_.scheduler->Schedule(new_keys_task_, absl::ZeroDuration());
+  }
   // Retry after a full disk. A large journal shrinks at a checkpoint once the log is idle.
   const bool again = !made.ok() || journal()->files().bytes() > kSmallJournalBytes;
   if (again && !environment_.health->poisoned()) ScheduleCheckpoint();
@@ -151,6 +157,13 @@ absl::StatusOr<bool> BackgroundTasks::SealOlderThan(absl::Duration age) {
   }
   EVENTLOG_RETURN_IF_ERROR(sealed);
   return has_younger;
+}
+
+bool BackgroundTasks::IndexNewKeys(int max_partitions) const {
+  for (const auto& partition : environment_.topics->Partitions()) {
+    if (partition->maintenance().IndexNewKeys() && --max_partitions == 0) return true;
+  }
+  return false;
 }
 
 // Builds the key index of one segment and then reschedules itself, so that other tasks can run in

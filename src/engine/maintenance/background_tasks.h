@@ -49,6 +49,8 @@ class BackgroundTasks {
   void ScheduleWriteback() {
     environment_.scheduler->Schedule(writeback_task_, absl::ZeroDuration());
   }
+  // Indexes the newest keys of at most `max_partitions`. Returns whether more may remain.
+  bool IndexNewKeys(int max_partitions) const;
 
  private:
   Journal* journal() const { return environment_.storage->journal(); }
@@ -68,6 +70,7 @@ class BackgroundTasks {
   const Scheduler::TaskId seal_task_;
   const Scheduler::TaskId journal_task_;
   const Scheduler::TaskId keys_task_;
+  const Scheduler::TaskId new_keys_task_;
   const Scheduler::TaskId writeback_task_;
   std::atomic<bool> needs_checkpoint_{false};  // Checkpointer::MakePeriodic is not enough
   std::atomic<bool> journal_scheduled_{false};

@@ -67,15 +67,16 @@ Compactor::Compactor(const CompactorEnvironment& environment)
       thinner_({environment.topics, environment.time, environment.storage,
                 environment.tombstones.shares}) {}
 
-void Compactor::Start(const std::shared_ptr<Partition>& partition, std::optional<int64_t> end) {
+void Compactor::Start(const std::shared_ptr<Partition>& partition, std::optional<int64_t> end,
+                      int64_t replacing_end) {
   End();  // first, because it may be rewriting the same partition
   const PartitionName& name = partition->name();
   readers_ = std::make_shared<TombstoneReaders>(
       environment_.tombstones,
       environment_.topics->Find(name.topic, name.topic_id).value_or(nullptr),
-      name.identity.partition);
+      name.identity.partition, replacing_end);
   running_ = std::make_unique<Compaction>(partition, environment_.storage->files(),
-                                          environment_.time, end, readers_.get());
+                                          environment_.time, end, readers_.get(), replacing_end);
 }
 
 void Compactor::End() {
@@ -164,7 +165,17 @@ void Compactor::RunBetweenSteps(absl::FunctionRef<void()> work) {
   work();
 }
 
-absl::StatusOr<CompactionReport> Compactor::Compact(const std::shared_ptr<Partition>& partition) {
+// The rewritten segments count as compacted, so a limit could make a topic miss its deadline.
+int64_t Compactor::ReplacingEnd(const Partition& partition, int64_t requested_end) const {
+  const PartitionConfig config = partition.config();
+  if (requested_end == kMaxOffset || config.max_compaction_lag_ms != kUnlimited) return kMaxOffset;
+  if (config.min_compaction_lag_ms > 0) return requested_end;
+  const Holds holds(environment_.tombstones.groups->store(), environment_.tombstones.shares);
+  return std::max(requested_end, FirstHeldOffset(holds, *environment_.topics, partition.name()));
+}
+
+absl::StatusOr<CompactionReport> Compactor::Compact(const std::shared_ptr<Partition>& partition,
+                                                    int64_t requested_end) {
   MutexLock one_call(&call_mutex_);
   EVENTLOG_RETURN_IF_ERROR(partition->maintenance().BeginSegment());
   // Compaction may rewrite only segments that precede the segment named in the checkpoint, so make
@@ -173,7 +184,7 @@ absl::StatusOr<CompactionReport> Compactor::Compact(const std::shared_ptr<Partit
   std::shared_ptr<TombstoneReaders> readers;
   {
     FairMutexLock lock(&mutex_);
-    Start(partition, /*end=*/std::nullopt);
+    Start(partition, /*end=*/std::nullopt, ReplacingEnd(*partition, requested_end));
     readers = readers_;
     is_called_ = true;
   }

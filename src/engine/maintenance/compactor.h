@@ -58,7 +58,11 @@ class Compactor {
   // topic's min.cleanable.dirty.ratio and compaction lag settings. Blocks until done; concurrent
   // calls are serialized. Errors: DataLoss (kCorruptData), ResourceExhausted, FailedPrecondition
   // (kPoisoned).
-  absl::StatusOr<CompactionReport> Compact(const std::shared_ptr<Partition>& partition);
+  //
+  // If the compaction was requested when the partition ended at `requested_end`, later records
+  // replace older ones only as far as holds and min.compaction.lag.ms allow.
+  absl::StatusOr<CompactionReport> Compact(const std::shared_ptr<Partition>& partition,
+                                           int64_t requested_end = kMaxOffset);
   // Removes the records at these ascending, visible offsets from the segments of a managed topic.
   // Blocks and fails like Compact.
   absl::Status RemoveRecords(const TopicState& topic, absl::Span<const int64_t> offsets);
@@ -69,8 +73,10 @@ class Compactor {
   void RunBetweenSteps(absl::FunctionRef<void()> work) EVENTLOG_LOCKS(mutex_);
 
  private:
-  void Start(const std::shared_ptr<Partition>& partition, std::optional<int64_t> end)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // For `end` and `replacing_end`, see Compaction.
+  void Start(const std::shared_ptr<Partition>& partition, std::optional<int64_t> end,
+             int64_t replacing_end = kMaxOffset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  int64_t ReplacingEnd(const Partition& partition, int64_t requested_end) const;
   void End() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void StartIfDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Returns the readers of the compaction that has made the step, or null.

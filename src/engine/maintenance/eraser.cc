@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "engine/maintenance/checkpointer.h"
+#include "engine/replicas/replicas.h"
 #include "engine/topics/topic_state.h"
 #include "journal/arena.h"
 #include "journal/journal.h"
@@ -20,6 +21,11 @@ std::pair<int32_t, int32_t> KeyOf(const Partition& partition) {
 }
 
 }  // namespace
+
+int64_t FirstStoredOffset(const Partition& partition) {
+  const std::vector<std::shared_ptr<Segment>> segments = partition.segments();
+  return segments.empty() ? partition.log_start_offset() : segments.front()->base_offset();
+}
 
 Eraser::Eraser(const EraserEnvironment& environment)
     : environment_(environment),
@@ -39,9 +45,7 @@ absl::Status Eraser::EraseTopic(const TopicState& topic) {
 }
 
 absl::Status Eraser::EraseDeletedSegments(const Partition& partition) {
-  const std::vector<std::shared_ptr<Segment>> segments = partition.segments();
-  const int64_t end =
-      segments.empty() ? partition.log_start_offset() : segments.front()->base_offset();
+  const int64_t end = FirstStoredOffset(partition);
   MutexLock lock(&mutex_);
   return IsErasedBelow(partition, end) ? absl::OkStatus() : EraseOrReport();
 }
@@ -95,6 +99,7 @@ absl::Status Eraser::EraseOrReport() {
 absl::Status Eraser::EraseLocked() {
   if (environment_.options->memory) return absl::OkStatus();
   const Intent intent(this);
+  if (environment_.replicas != nullptr) environment_.replicas->OnErasure();
   is_pending_.store(false);
   Offsets erased_below;
   const absl::Status erased =

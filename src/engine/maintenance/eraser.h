@@ -33,7 +33,11 @@
 namespace eventlog::inline v1::internal {
 
 class Checkpointer;
+class Replicas;
 class TopicState;
+
+// Returns the offset below which the partition's segments are deleted.
+int64_t FirstStoredOffset(const Partition& partition);
 
 // The parts of the log that the Eraser uses. They must outlive it.
 struct EraserEnvironment {
@@ -41,6 +45,7 @@ struct EraserEnvironment {
   const Health* health = nullptr;
   Scheduler* scheduler = nullptr;
   Notifier* notifier = nullptr;
+  Replicas* replicas = nullptr;  // null unless the log is replicated
   const LogStorage* storage = nullptr;
   const OpenTopics* topics = nullptr;
   Checkpointer* checkpointer = nullptr;

@@ -6,9 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "base/error.h"
 #include "engine/maintenance/checkpointer.h"
 #include "engine/maintenance/expired_records.h"
 #include "engine/topics/topic_state.h"
+#include "engine/transactions/producer_snapshots.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "fmt/ranges.h"
@@ -37,6 +39,11 @@ int64_t StartOfLast(const Partition& partition, int64_t max_bytes) {
   return segments.empty() ? 0 : segments[first]->base_offset();
 }
 
+// Whether the record at `offset` has a timestamp in the future, as a delayed job does.
+bool IsInFuture(Partition* partition, int64_t offset, const LogTime& time) {
+  return partition->OffsetForTimestamp(time.Now().wall_ms + 1, offset).value_or(-1) == offset;
+}
+
 }  // namespace
 
 // What one run of retention does in a partition.
@@ -59,6 +66,8 @@ RetentionManager::RetentionManager(const RetentionEnvironment& environment)
 absl::Status RetentionManager::AdvanceLogStarts(absl::Span<const LogStart> log_starts) {
   std::vector<ChangedLogStart> changed;
   for (const LogStart& start : log_starts) {
+    const absl::Status saved = environment_.producers->Extend(start.partition.get(), start.offset);
+    if (!IsDiskFull(saved)) EVENTLOG_RETURN_IF_ERROR(saved);  // only the deletion can free space
     const PartitionName& name = start.partition->name();
     changed.push_back({name.topic_id, name.identity.partition, start.offset});
   }
@@ -180,7 +189,10 @@ absl::StatusOr<RetentionManager::Deletion> RetentionManager::Plan(
     const bool has_worker = is_queue && environment_.offsets->IsActive(group);  // a delay is normal
     const int64_t needed = std::max(nexts[i], below);
     if (!has_worker && needed < (holders[i].is_named ? expired : expired_by_time)) {
-      deletion.delaying.push_back(holders[i]);
+      // No worker could finish a job that is not due. A work queue has no committed offsets.
+      const bool is_early = environment_.offsets->Committed(group).empty() &&
+                            IsInFuture(deletion.log_start.partition.get(), needed, time);
+      if (!is_early) deletion.delaying.push_back(holders[i]);
     }
     if (nexts[i] < below && !is_queue) deletion.losses.push_back({group, below - nexts[i]});
   }

@@ -28,6 +28,7 @@
 namespace eventlog::inline v1::internal {
 
 class Checkpointer;
+class ProducerSnapshots;
 
 // The parts of the log that the RetentionManager uses. They must outlive it.
 struct RetentionEnvironment {
@@ -44,6 +45,7 @@ struct RetentionEnvironment {
   Checkpointer* checkpointer = nullptr;
   Eraser* eraser = nullptr;
   Compactor* compactor = nullptr;
+  ProducerSnapshots* producers = nullptr;
 };
 
 // Thread-safe.

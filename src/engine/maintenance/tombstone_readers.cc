@@ -5,6 +5,7 @@
 
 #include "engine/keys/key_search.h"
 #include "engine/offsets/group_offsets.h"
+#include "engine/replicas/replicas.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
@@ -19,7 +20,8 @@ OffsetCommitKey TombstoneReaders::NoteOf(const std::string& group) const {
 void TombstoneReaders::FindReaders() {
   const TopicConfig config = topic_->config();
   const int64_t age_ms = config.delete_retention_ms;
-  kept_from_ = environment_.time->WithGaps(age_ms) > age_ms ? 0 : kMaxOffset;
+  const bool is_missed = environment_.replicas != nullptr && !environment_.replicas->AreAllInSync();
+  kept_from_ = is_missed || environment_.time->WithGaps(age_ms) > age_ms ? 0 : end_;
   const HeldTopic held = {*topic_->name(), topic_->id(), &config};
   const OffsetStore* const offsets = environment_.groups->store();
   const int64_t recent_ms = environment_.time->Now().wall_ms - age_ms;

@@ -8,6 +8,7 @@
 // - A group that has committed within delete.retention.ms has not read it. Such a group may be
 //   replaying the topic, and may never have seen the deleted value.
 // - Any other group has not read it, and cannot be told because this replica is a follower.
+// - A replica is not in sync. It may have the deleted value, and a full copy would not remove that.
 //
 // A group that misses a tombstone gets a note (see offset_commit.h), which its next poll reports.
 // The note is durable before the tombstone is gone.
@@ -33,6 +34,7 @@
 namespace eventlog::inline v1::internal {
 
 class GroupOffsets;
+class Replicas;
 class TopicState;
 
 // The parts of the log that the TombstoneReaders use. They must outlive them.
@@ -40,6 +42,7 @@ struct TombstoneEnvironment {
   const LogTime* time = nullptr;
   const LogRole* role = nullptr;
   Notifier* notifier = nullptr;
+  const Replicas* replicas = nullptr;  // null unless the log is replicated
   GroupOffsets* groups = nullptr;
   const ShareGroups* shares = nullptr;
 };
@@ -47,10 +50,10 @@ struct TombstoneEnvironment {
 // Not thread-safe.
 class TombstoneReaders final : public TombstoneGuard {
  public:
-  // `topic` is null if it was deleted.
+  // `topic` is null if it was deleted. The tombstones from the offset `end` on are kept.
   TombstoneReaders(const TombstoneEnvironment& environment, std::shared_ptr<TopicState> topic,
-                   int32_t partition)
-      : environment_(environment), topic_(std::move(topic)), partition_(partition) {}
+                   int32_t partition, int64_t end)
+      : environment_(environment), topic_(std::move(topic)), partition_(partition), end_(end) {}
 
   bool Keeps(std::string_view key, int64_t offset) override;
   absl::StatusOr<bool> MayInstall() override;
@@ -72,6 +75,7 @@ class TombstoneReaders final : public TombstoneGuard {
   const TombstoneEnvironment environment_;
   const std::shared_ptr<TopicState> topic_;
   const int32_t partition_;
+  const int64_t end_;
   std::optional<int64_t> kept_from_;  // set by FindReaders
   // The groups that have read every tombstone dropped so far, by their next offset.
   std::multimap<int64_t, std::string> ahead_;

@@ -11,6 +11,7 @@
 #include "engine/topics/replay.h"
 #include "engine/topics/topic_manager.h"
 #include "engine/topics/topic_state.h"
+#include "engine/transactions/producer_snapshots.h"
 #include "fmt/format.h"
 #include "format/runner_notes.h"
 #include "group/holds.h"
@@ -160,10 +161,13 @@ absl::Status GroupOffsets::DeleteNotesAbout(std::string_view topic) {
   const std::string holds = fmt::format("{}{}", kHoldsNote, topic);
   const std::string missed = fmt::format("{}{}", kMissedNote, topic);
   const std::string joined = fmt::format("{}{}", kJoinedNote, topic);
+  const std::string producers = fmt::format("{}{}", kProducersNote, topic);
   std::vector<OffsetCommitKey> keys;
   for (CommittedOffset& note : offsets_.Notes()) {
     const std::string& name = note.key.topic;
-    if (name == holds || name == missed || name == joined) keys.push_back(std::move(note.key));
+    if (name == holds || name == missed || name == joined || name == producers) {
+      keys.push_back(std::move(note.key));
+    }
   }
   return Set(std::move(keys), std::nullopt);
 }
@@ -196,8 +200,9 @@ absl::Status GroupOffsets::DeleteAllOf(absl::Span<const std::string> groups, Rec
   for (const std::string& group : groups) {
     committed.push_back({group, offsets_.Committed(group)});
     committed.push_back({group, offsets_.NotesOf(group)});
-    std::erase_if(committed.back().offsets,
-                  [](const auto& note) { return note.topic == kLineageNote; });
+    std::erase_if(committed.back().offsets, [](const auto& note) {
+      return note.topic == kLineageNote || note.topic.starts_with(kProducersNote);
+    });
   }
   return Delete(committed, receipt);
 }

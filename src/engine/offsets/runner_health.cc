@@ -12,11 +12,11 @@
 #include "base/utf8.h"
 #include "engine/engine.h"
 #include "engine/local_mutations.h"
+#include "engine/offsets/partition_lag.h"
 #include "engine/topics/topic_state.h"
 #include "format/runner_notes.h"
 #include "group/holds.h"
 #include "io/directory_lock.h"
-#include "partition/restore_gap.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -27,6 +27,8 @@ constexpr std::size_t kMaxReportTextBytes = 1'000;
 constexpr std::size_t kMaxFailingRecords = 20;
 // A message may contain a time or an ID, and so differ at every retry.
 constexpr int64_t kReportRewriteMs = 10'000;
+constexpr absl::Duration kHeartbeatInterval = absl::Seconds(10);
+constexpr absl::Duration kMaxSilence = absl::Minutes(1);
 
 // Returns the first line as valid UTF-8 without control characters, and truncates it.
 std::string ReportText(std::string_view text) {
@@ -54,11 +56,16 @@ HealthReport Bounded(const HealthReport& report) {
     bounded.records.push_back(record);
     bounded.records.back().topic = ReportText(record.topic);
   }
+  if (report.backlog.has_value() && report.backlog->records > 0) {
+    bounded.backlog = {report.backlog->records,
+                       absl::FromUnixMillis(absl::ToUnixMillis(report.backlog->oldest))};
+  }
   return bounded;
 }
 
 HealthReport WithoutDetails(HealthReport report) {
   report.error.clear();
+  report.backlog.reset();
   for (FailingRecord& record : report.records) record.tries = 0;
   return report;
 }
@@ -98,6 +105,12 @@ absl::Status WriteHealthNote(Engine* engine, const std::string& name, const Heal
   const TopicPartitionOffset change = {.topic = std::string(kHealthNote),
                                        .metadata = EncodeHealthNote(note)};
   return engine->Mutate([&](auto& mutations) { return mutations.ChangeNotes(name, {&change, 1}); });
+}
+
+void ScheduleSilenceCheck(Engine* engine) {
+  engine->heartbeats()->ScheduleCheck(engine->scheduler(), kMaxSilence, [engine] {
+    MarkSilentRelays(engine, engine->clock()->Monotonic());
+  });
 }
 
 // Only the process that writes the log knows the members of a group. The other roles rely on its
@@ -146,10 +159,7 @@ int64_t LagOfRunner(Engine* engine, const std::string& group, const std::set<std
     const auto topic = engine->topics().Find(name.topic);
     if (!topic.ok() || !(*topic)->FindPartition(name.partition).ok()) continue;
     Partition* const partition = (*topic)->partition(name.partition).get();
-    const Watermarks ends = partition->watermarks();
-    const int64_t begin = std::max(offset, ends.log_start_offset);
-    lag += std::max<int64_t>(ends.high_watermark - begin, 0) -
-           CountRestoreGaps(partition, begin, ends.high_watermark);
+    lag += LagInPartition(partition, offset, partition->high_watermark());
   }
   return lag;
 }
@@ -161,6 +171,7 @@ void Judge(bool has_runner, const absl::Status& writable, RunnerHealth* health) 
     report = {report.name, report.kind};  // it has started, and has not reported yet
   }
   if (!has_runner && ClaimsRunner(report.state)) report.state = RunnerState::kLost;
+  if (!has_runner) report.backlog.reset();
   if (report.state == RunnerState::kRunning && ReasonOf(writable) == ErrorReason::kPoisoned) {
     report.state = RunnerState::kRetrying;
     report.error = ReportText(ToStd(writable.message()));
@@ -178,10 +189,14 @@ void Judge(bool has_runner, const absl::Status& writable, RunnerHealth* health) 
 absl::Status StoreHealth(Engine* engine, const HealthReport& report) {
   EVENTLOG_RETURN_IF_ERROR(CheckGroupName(report.name));
   if (engine->role().get() == Role::kReader) return absl::OkStatus();
-  if (!NextNote(engine, report).has_value()) return absl::OkStatus();
+  const bool is_heartbeat = report.kind == "outbox" && NoteHeartbeat(engine, report.name);
+  if (!is_heartbeat && !NextNote(engine, report).has_value()) return absl::OkStatus();
   EVENTLOG_RETURN_IF_ERROR(engine->Refresh());  // a guest may not have read its last report yet
   const std::optional<HealthNote> note = NextNote(engine, report);
-  if (!note.has_value()) return absl::OkStatus();
+  if (!note.has_value()) {
+    if (!is_heartbeat) return absl::OkStatus();
+    return engine->Mutate([&](auto& mutations) { return mutations.ChangeNotes(report.name, {}); });
+  }
   EVENTLOG_RETURN_IF_ERROR(WriteHealthNote(engine, report.name, *note));
   return engine->Refresh();
 }
@@ -197,6 +212,37 @@ void MarkLostRunners(Engine* engine) {
     stored->report.state = RunnerState::kLost;
     WriteHealthNote(engine, note.key.group, *stored).IgnoreError();  // the log is poisoned
   }
+}
+
+bool NoteHeartbeat(Engine* engine, const std::string& name) {
+  // A manual clock jumps, whereas a relay works in real time or only during CatchUp.
+  if (engine->clock()->IsManual() ||
+      !engine->heartbeats()->Note(name, engine->clock()->Monotonic(), kHeartbeatInterval)) {
+    return false;
+  }
+  ScheduleSilenceCheck(engine);
+  return true;
+}
+
+void MarkSilentRelays(Engine* engine, absl::Duration now) {
+  for (const std::string& name : engine->heartbeats()->TakeOlderThan(now - kMaxSilence)) {
+    const auto value = engine->offsets()->Committed({name, std::string(kHealthNote), 0});
+    if (!value.has_value() || !engine->offsets()->IsActive(name)) continue;
+    const absl::StatusOr<HealthNote> stored = DecodeHealthNote(value->metadata);
+    if (!stored.ok() || stored->report.kind != "outbox") continue;
+    if (stored->report.state != RunnerState::kRunning) continue;
+    const HealthReport silent = {
+        .kind = stored->report.kind,
+        .state = RunnerState::kRetrying,
+        .error =
+            "the relay has been unresponsive for a minute: its process is suspended, or a call "
+            "hangs. Resume or kill that process, because no standby can take over",
+        .reason = std::string(ErrorReasonName(ErrorReason::kTimedOut)),
+        .table_id = stored->report.table_id};
+    WriteHealthNote(engine, name, {silent, absl::ToUnixMillis(engine->clock()->Now())})
+        .IgnoreError();  // the log is poisoned
+  }
+  ScheduleSilenceCheck(engine);
 }
 
 absl::StatusOr<std::vector<RunnerHealth>> LoadHealth(Engine* engine) {

@@ -141,7 +141,7 @@ absl::Status ReplicaApplier::Apply(const std::vector<ChangedLogStart>& changed) 
   }
   if (log_starts.empty()) return absl::OkStatus();
   EVENTLOG_RETURN_IF_ERROR(environment_.checkpointer->DeleteBelow(log_starts));
-  // If the leader called DeleteRecords, this replica must erase the deleted records too.
+  // This replica may delete a segment where the leader does not, and so requests no erasure.
   environment_.eraser->Schedule();
   return absl::OkStatus();
 }

@@ -4,7 +4,7 @@
 // partition by partition, while the leader keeps accepting writes. It receives those newer writes
 // as normal replication entries.
 //
-// The copy skips records that the leader deletes meanwhile, and is then finished only when the
+// The copy skips records that the leader deletes during it, and is then finished only when the
 // follower has all earlier writes.
 #pragma once
 

@@ -144,7 +144,7 @@ void GuestSends::Report(Item* item, absl::StatusOr<RecordMetadata> result) {
   results_sink_ = sink;
   if (!result.ok()) result = OwnCopy(result.status());  // deep copy for another thread
   results_.push_back({std::move(item->send.done), item->send.bytes, item->send.flush_epoch,
-                      /*needs_replicas=*/false, std::move(result)});
+                      /*min_in_sync=*/1, std::move(result)});
 }
 
 void GuestSends::FlushResults() {

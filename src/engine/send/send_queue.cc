@@ -53,7 +53,8 @@ bool SendQueue::IsDueOrRejected() {
                                         [](const Pending& p) { return p.appended.IsRolledBack(); });
 }
 
-void SendQueue::Collect(absl::Duration now, bool all, std::vector<PendingAppend>* due) {
+void SendQueue::Collect(absl::Duration now, bool all, int64_t* room,
+                        std::vector<PendingAppend>* due) {
   MutexLock reporting(&report_mutex_);
   SettleLocked(absl::OkStatus());
   {
@@ -63,11 +64,17 @@ void SendQueue::Collect(absl::Duration now, bool all, std::vector<PendingAppend>
   }
   if (older_.empty()) return;
   collected_end_ = older_.back().appended.end_offset;
+  absl::Span<Pending> awaited = Unreported();
+  if (room != nullptr) {
+    std::size_t count = 0;
+    while (count < awaited.size() && *room > 0) *room -= awaited[count++].send.bytes;
+    awaited = awaited.first(count);
+  }
   // Wait for the newest record that was not rejected. Rejected records after it need no wait, and
   // are reported once the earlier records have been.
-  const auto newest = std::find_if(older_.rbegin(), older_.rend(),
+  const auto newest = std::find_if(awaited.rbegin(), awaited.rend(),
                                    [](const Pending& p) { return !p.appended.IsRolledBack(); });
-  if (newest != older_.rend()) due->push_back({partition_, newest->appended});
+  if (newest != awaited.rend()) due->push_back({partition_, newest->appended});
 }
 
 absl::Duration SendQueue::FinishRound(absl::Duration now) {
@@ -77,11 +84,12 @@ absl::Duration SendQueue::FinishRound(absl::Duration now) {
   MutexLock lock(&mutex_);
   if (!is_waiting_) return absl::InfiniteDuration();
   if (collected_end >= 0) {
-    // Records below collected_end are still queued only if a later record was rejected during this
-    // run. They have already waited for `linger`, so they are due now. All other records were
-    // queued after this run began.
-    const bool is_due = (!older_.empty() && older_.front().appended.first_offset < collected_end) ||
-                        waiting_bytes_ >= config_.batch_bytes;
+    // Records below collected_end are still queued if this run had no room for them, or a later
+    // record was rejected. They have already waited for `linger`, so they are due now. All other
+    // records were queued after this run began.
+    const bool is_due =
+        (!older_.empty() && Unreported()[0].appended.first_offset < collected_end) ||
+        waiting_bytes_ >= config_.batch_bytes;
     due_ = is_due || config_.linger <= absl::ZeroDuration() ? kDueNow : now + config_.linger;
   }
   return due_;
@@ -111,7 +119,7 @@ void SendQueue::Disown(const SendSink* sink, const absl::Status& why) {
     MutexLock lock(&mutex_);
     MoveNewer();
   }
-  for (Pending& pending : older_) {
+  for (Pending& pending : Unreported()) {
     if (pending.send.sink != sink) continue;
     Report(&pending, why);
     pending.send.sink = nullptr;
@@ -132,7 +140,7 @@ void SendQueue::SettleLocked(const absl::Status& rest) {
 
 int64_t SendQueue::ReportOlder(const absl::Status& rest) {
   int64_t bytes = 0;
-  auto pending = older_.begin();
+  auto pending = older_.begin() + static_cast<std::ptrdiff_t>(reported_);
   for (; pending != older_.end(); ++pending) {
     const Appended& appended = pending->appended;
     if (partition_->IsAcknowledged(appended)) {
@@ -147,7 +155,11 @@ int64_t SendQueue::ReportOlder(const absl::Status& rest) {
     }
     bytes += pending->send.bytes;
   }
-  older_.erase(older_.begin(), pending);
+  reported_ = static_cast<std::size_t>(pending - older_.begin());
+  if (2 * reported_ >= older_.size()) {
+    older_.erase(older_.begin(), pending);
+    reported_ = 0;
+  }
   return bytes;
 }
 
@@ -173,7 +185,7 @@ void SendQueue::Report(Pending* pending, absl::StatusOr<RecordMetadata> result) 
   if (send->sink != results_sink_) FlushResults();
   results_sink_ = send->sink;
   if (!result.ok()) result = OwnCopy(result.status());  // deep copy for another thread
-  results_.push_back({std::move(send->done), send->bytes, send->flush_epoch, send->needs_replicas,
+  results_.push_back({std::move(send->done), send->bytes, send->flush_epoch, send->min_in_sync,
                       std::move(result)});
 }
 

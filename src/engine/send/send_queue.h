@@ -37,7 +37,7 @@ struct SendResult {
   SendCallback done;  // may be null
   int64_t bytes = 0;
   uint64_t flush_epoch = 0;
-  bool needs_replicas = false;  // success also requires another in-sync replica
+  int32_t min_in_sync = 1;  // success also requires this many in-sync replicas
   absl::StatusOr<RecordMetadata> result;
 };
 
@@ -67,7 +67,7 @@ class SendQueue : public std::enable_shared_from_this<SendQueue> {
     SendSink* sink = nullptr;
     int64_t bytes = 0;
     uint64_t flush_epoch = 0;
-    bool needs_replicas = false;
+    int32_t min_in_sync = 1;
   };
   // Tells the sender how to schedule a newly queued record.
   struct Queued {
@@ -95,8 +95,10 @@ class SendQueue : public std::enable_shared_from_this<SendQueue> {
 
   // --- for the send task, which runs on one thread at a time
   // Reports the available results (see Settle). If the remaining records are due, or `all` is set,
-  // adds the newest one to `due`. Waiting for that record also waits for the earlier ones.
-  void Collect(absl::Duration now, bool all, std::vector<PendingAppend>* due)
+  // adds the newest one to `due`. Waiting for that record also waits for the earlier ones. If
+  // `room` is not null, it considers only the oldest records, until they have used up `*room`
+  // bytes.
+  void Collect(absl::Duration now, bool all, int64_t* room, std::vector<PendingAppend>* due)
       EVENTLOG_LOCKS(mutex_);
   // Reports the available results (see Settle), and returns the time at which the remaining records
   // are due: kDueNow, a monotonic time, or InfiniteDuration if there are none. Call it after
@@ -135,6 +137,9 @@ class SendQueue : public std::enable_shared_from_this<SendQueue> {
   // Reports the results of the records in older_, up to the first that has no result yet. Returns
   // the total size of the reported records.
   int64_t ReportOlder(const absl::Status& rest) ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_);
+  absl::Span<Pending> Unreported() ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_) {
+    return absl::MakeSpan(older_).subspan(reported_);
+  }
   // Moves newer_ to older_ if older_ is empty. Returns false if there is nothing more to report.
   bool TakeNewer(const absl::Status& rest) ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_)
       EVENTLOG_LOCKS(mutex_);
@@ -148,6 +153,8 @@ class SendQueue : public std::enable_shared_from_this<SendQueue> {
 
   Mutex report_mutex_;
   std::vector<Pending> older_ ABSL_GUARDED_BY(report_mutex_);
+  // The reported records at the front of older_. They are erased when they are half of it.
+  std::size_t reported_ ABSL_GUARDED_BY(report_mutex_) = 0;
   // The end offset of the records that Collect selected in the current run of the send task, or -1.
   int64_t collected_end_ ABSL_GUARDED_BY(report_mutex_) = -1;
   // Results that are waiting to be passed to results_sink_.

@@ -6,6 +6,7 @@
 
 #include "eventlog/status_macros.h"
 #include "partition/append_wait.h"
+#include "partition/group_share.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -90,7 +91,7 @@ void Sender::Run() {
   const absl::Duration now = environment_.options->clock->Monotonic();
   const auto queues = Queues();
   std::vector<PendingAppend> due;
-  for (const auto& queue : queues) queue->Collect(now, all, &due);
+  Collect(queues, now, all, &due);
   const absl::Status resolved = AwaitResolved(environment_.storage->journal(), due);
   if (!resolved.ok()) FailAll(resolved);
   absl::Duration next = absl::InfiniteDuration();
@@ -102,6 +103,21 @@ void Sender::Run() {
   } else if (next != absl::InfiniteDuration()) {
     scheduler_->Schedule(
         task_, std::max(absl::ZeroDuration(), next - environment_.options->clock->Monotonic()));
+  }
+}
+
+// A backlog reaches the replicas in many groups. If a run waited for all of them, a producer would
+// receive the results of its whole buffer at once, and could send nothing until then.
+void Sender::Collect(const std::vector<std::shared_ptr<SendQueue>>& queues, absl::Duration now,
+                     bool all, std::vector<PendingAppend>* due) {
+  const bool is_replicated = environment_.storage->kind() == LogKind::kReplicated;
+  int64_t room = kGroupShareBytes;
+  const std::size_t first = first_queue_;
+  for (std::size_t i = 0; i < queues.size(); ++i) {
+    const bool had_room = room > 0;
+    const std::size_t index = (first + i) % queues.size();
+    queues[index]->Collect(now, all, is_replicated ? &room : nullptr, due);
+    if (had_room && room <= 0) first_queue_ = index + 1;
   }
 }
 

@@ -75,6 +75,8 @@ class Sender {
  private:
   // The send task.
   void Run() EVENTLOG_LOCKS(run_mutex_) EVENTLOG_LOCKS(mutex_);
+  void Collect(const std::vector<std::shared_ptr<SendQueue>>& queues, absl::Duration now, bool all,
+               std::vector<PendingAppend>* due);
   void WriteClosedWhileIdle(absl::Span<const PendingAppend> appends) const;
   std::vector<std::shared_ptr<SendQueue>> Queues() EVENTLOG_LOCKS(mutex_);
   void DelistEmpty() EVENTLOG_LOCKS(mutex_);
@@ -87,6 +89,7 @@ class Sender {
   Mutex start_mutex_;
   bool is_started_ ABSL_GUARDED_BY(start_mutex_) = false;
   Mutex run_mutex_;
+  std::size_t first_queue_ = 0;  // where the next run begins, so that the queues take turns
   GuestSends guest_sends_;
   std::atomic<bool> scheduled_{false};  // the send task is due and has not begun
   std::atomic<bool> all_due_{false};

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/process.h"
+#include "engine/replicas/replicas.h"
 #include "format/change.h"
 #include "format/file_names.h"
 #include "io/monitored_files.h"

@@ -13,7 +13,6 @@
 #include "base/storage_errors.h"
 #include "catalog/topic_catalog.h"
 #include "engine/notifier.h"
-#include "engine/replicas/replicas.h"
 #include "eventlog/options.h"
 #include "io/concurrent_tasks.h"
 #include "io/disk_reserve.h"
@@ -22,6 +21,7 @@
 
 namespace eventlog::inline v1::internal {
 
+class Replicas;
 class SyncProof;
 
 // The parts of the log that the LogStorage uses. They must outlive it.

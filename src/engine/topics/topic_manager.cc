@@ -208,6 +208,14 @@ absl::Status TopicManager::PublishTopic(const CatalogTopic& stored, const TopicC
   // Schedule retention last. A retention check that ran before the topic was visible might not
   // schedule another check.
   environment_.tasks->ScheduleFor(config);
+  if (MinInSyncReplicas(config) > 1 && environment_.storage->kind() == LogKind::kDisk &&
+      environment_.role->writes_files()) {
+    environment_.notifier->ReportSoon(
+        {.kind = LogEvent::Kind::kOneCopy,
+         .topic = stored.name,
+         .message = "topic " + stored.name +
+                    " sets min.insync.replicas, but this log has no replicas and stores one copy"});
+  }
   if (has_more) environment_.notifier->sleepers()->Notify();
   environment_.notifier->guests()->Notify();
   return published;

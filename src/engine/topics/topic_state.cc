@@ -1,5 +1,7 @@
 #include "engine/topics/topic_state.h"
 
+#include <algorithm>
+
 #include "base/error.h"
 #include "engine/storage/log_storage.h"
 #include "engine/storage/recovery.h"
@@ -27,7 +29,10 @@ void TopicState::SetConfig(const TopicConfig& config) {
   is_journaled_.store(of_partition.acknowledgement == Acknowledgement::kDisk ||
                           of_partition.acknowledgement == Acknowledgement::kReplicas,
                       std::memory_order_relaxed);
-  needs_replicas_.store(config.durability == Durability::kReplicated, std::memory_order_relaxed);
+  const bool has_replicas = engine_->storage().kind() == LogKind::kReplicated;
+  min_in_sync_.store(std::max(config.durability == Durability::kReplicated ? 2 : 1,
+                              has_replicas ? MinInSyncReplicas(config) : 1),
+                     std::memory_order_relaxed);
   key_rules_.store(KeyRulesOf(config), std::memory_order_relaxed);
   MutexLock lock(&config_mutex_);
   config_ = config;

@@ -79,8 +79,10 @@ class TopicState {
   }
   // Whether the topic's records are normally written to the journal.
   bool is_journaled() const { return is_journaled_.load(std::memory_order_relaxed); }
-  // Whether the topic has `replicated` durability.
-  bool needs_replicas() const { return needs_replicas_.load(std::memory_order_relaxed); }
+  // The in-sync replicas that an append requires, because of `replicated` durability or, in a
+  // replicated log, min.insync.replicas.
+  int32_t min_in_sync() const { return min_in_sync_.load(std::memory_order_relaxed); }
+  bool needs_replicas() const { return min_in_sync() > 1; }
   // In a read-only log, whether the partitions' records have been loaded.
   bool is_read() const { return is_read_.load(std::memory_order_acquire); }
   void SetRead(bool is_read) { is_read_.store(is_read, std::memory_order_release); }
@@ -168,7 +170,7 @@ class TopicState {
   std::atomic<int64_t> linger_ms_{0};
   std::atomic<KeyRules> key_rules_{0};
   std::atomic<bool> is_journaled_{false};
-  std::atomic<bool> needs_replicas_{false};
+  std::atomic<int32_t> min_in_sync_{1};
   std::atomic<bool> is_read_{false};
   std::atomic<bool> deleted_{false};
   const std::shared_ptr<ClusterTopic> cluster_;

@@ -73,14 +73,19 @@ void TransactionExpiry::Run() {
   environment_.scheduler->Schedule(task_, EndDue().value_or(kRetryInterval));
 }
 
-absl::StatusOr<absl::Duration> TransactionExpiry::EndDue() const {
+absl::Status TransactionExpiry::EndAll() {
+  MutexLock lock(&mutex_);
+  return EndDue(/*all=*/true).status();
+}
+
+absl::StatusOr<absl::Duration> TransactionExpiry::EndDue(bool all) const {
   UnservedTransactionLog log(environment_);
   const LogMoment now = environment_.time->Now();
   EVENTLOG_ASSIGN_OR_RETURN(TransactionLog::Ids ids, log.Read());
   EVENTLOG_RETURN_IF_ERROR(log.Recover(now, &ids));
   absl::Duration next = absl::InfiniteDuration();
   for (auto& [name, id] : ids) {
-    if (id.IsExpired(now)) {
+    if (id.IsExpired(now) || (all && id.is_open())) {
       id.Fence([this] { return NewProducerId(environment_.options->random); });
       EVENTLOG_RETURN_IF_ERROR(log.StoreOutcome(name, {}, &id));
       EVENTLOG_RETURN_IF_ERROR(log.WriteMissingMarkers(id));

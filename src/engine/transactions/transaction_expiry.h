@@ -43,11 +43,13 @@ class TransactionExpiry {
   // Suspend waits for a Run in progress.
   void Suspend() EVENTLOG_LOCKS(mutex_);
   void Resume() EVENTLOG_LOCKS(mutex_);
+  bool HasOpenTransactions() const;
+  // Ends all transactions, whatever their timeout. The log must have no server.
+  absl::Status EndAll() EVENTLOG_LOCKS(mutex_);
 
  private:
-  bool HasOpenTransactions() const;
   // Returns the time until the next transaction expires.
-  absl::StatusOr<absl::Duration> EndDue() const;
+  absl::StatusOr<absl::Duration> EndDue(bool all = false) const;
 
   const TransactionExpiryEnvironment environment_;
   const Scheduler::TaskId task_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "engine/topics/replay.h"
 #include "engine/topics/topic_state.h"
@@ -88,6 +89,7 @@ absl::Status TransactionLog::StoreOutcome(std::string_view name,
 
 absl::Status TransactionLog::WriteMissingMarkers(const TransactionalId& id) {
   const WriterIdentity& writer = id.marker_writer();
+  std::vector<std::pair<std::shared_ptr<TopicState>, int32_t>> missing;
   for (const auto& each : id.partitions()) {
     const TopicPartition& partition = each.first;
     const TransactionalId::PartitionEnd& end = each.second;
@@ -99,9 +101,11 @@ absl::Status TransactionLog::WriteMissingMarkers(const TransactionalId& id) {
     });
     // The partition already has its marker, or the transaction wrote no records to it.
     if (!is_open) continue;
-    EVENTLOG_RETURN_IF_ERROR(AppendMarker(topic, partition.partition, writer, id.commits()));
+    missing.emplace_back(topic, partition.partition);
   }
-  return absl::OkStatus();
+  return RunTasks(overlap_, missing.size(), [&](std::size_t i) {
+    return AppendMarker(missing[i].first, missing[i].second, writer, id.commits());
+  });
 }
 
 }  // namespace eventlog::inline v1::internal

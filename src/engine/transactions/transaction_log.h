@@ -19,6 +19,7 @@
 #include "engine/topics/open_topics.h"
 #include "engine/transactions/transactional_id.h"
 #include "format/transactions.h"
+#include "io/concurrent_tasks.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -27,7 +28,9 @@ class TransactionLog {
  public:
   using Ids = std::map<std::string, TransactionalId>;
 
-  explicit TransactionLog(const OpenTopics* topics) : topics_(topics) {}
+  // `overlap` applies to the markers of one transaction, each of which needs an fsync of its own.
+  explicit TransactionLog(const OpenTopics* topics, Overlap overlap = Overlap::kNever)
+      : topics_(topics), overlap_(overlap) {}
   virtual ~TransactionLog() = default;
   TransactionLog(const TransactionLog&) = delete;
   TransactionLog& operator=(const TransactionLog&) = delete;
@@ -60,6 +63,7 @@ class TransactionLog {
   absl::Status FindOpen(const LogMoment& now, Ids* ids);
 
   const OpenTopics* const topics_;
+  const Overlap overlap_;
 };
 
 }  // namespace eventlog::inline v1::internal

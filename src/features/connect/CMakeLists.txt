@@ -1,8 +1,9 @@
 # eventlog::connect: moves events between a log and external systems. Each system has its own folder
 # and target, because each depends on a different library.
 eventlog_component(connect
-  SOURCES claim.cc connector.cc dead_letters.cc offsets_table.cc paused_partitions.cc runner.cc
-          shared_log.cc sink_position.cc sink_transfer.cc source_transfer.cc)
+  SOURCES claim.cc connector.cc dead_letters.cc key_search.cc offsets_table.cc
+          paused_partitions.cc runner.cc shared_log.cc sink_position.cc sink_transfer.cc
+          source_transfer.cc)
 
 # eventlog_connector(<name> PACKAGES <package>... LIBRARIES <target>... SOURCES <file>...):
 # Defines eventlog::<name>, which needs these libraries. A top-level build skips the target if a

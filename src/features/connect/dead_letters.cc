@@ -56,6 +56,7 @@ Record FromDeadLetter(const RecordView& letter) {
   record.topic = letter.headers().Last(DeadLetter::kTopic).value_or(letter.topic());
   ReadNumber(letter, DeadLetter::kPartition, &record.partition);
   ReadNumber(letter, DeadLetter::kOffset, &record.offset);
+  record.leader_epoch = -1;
   record.headers = Headers();
   for (const Header& header : DeadLetter::HeadersBefore(letter.headers())) {
     record.headers.Add(header.key, header.value);

@@ -15,7 +15,7 @@ Record ToDeadLetter(Record record, std::string_view connector, const absl::Statu
 // Like ToDeadLetter, but divides the value into parts of `part_bytes`. Redrive keeps such parts.
 std::vector<Record> ToDeadLetterParts(Record record, std::string_view connector,
                                       const absl::Status& why, std::size_t part_bytes);
-// The inverse of ToDeadLetter, except that `timestamp` stays as it is.
+// The inverse of ToDeadLetter, except that `timestamp` stays as it is, and the epoch is unknown.
 Record FromDeadLetter(const RecordView& letter);
 
 }  // namespace eventlog::inline v1::internal

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "connect/sink_position.h"
@@ -23,6 +24,22 @@ bool IsPastLogStart(const Log& log, const TopicPartitionOffset& offset) {
   const auto number = static_cast<std::size_t>(offset.partition);
   return topic.ok() && number < topic->partitions.size() &&
          offset.offset > topic->partitions[number].watermarks.log_start_offset;
+}
+
+// Tasks do not know the log's directory, so the commands in their errors contain a placeholder.
+absl::Status WithDirectory(const absl::Status& error, std::string directory) {
+  constexpr std::string_view kCommand = "`eventlog connector adopt ";
+  std::string message(error.message());
+  const std::size_t at = message.find(std::string(kCommand) + "LOG ");
+  if (at == std::string::npos || directory.empty()) return error;
+  if (directory.find_first_of(" \t\n!\"#$&'()*;<>?[\\]`{|}~") != std::string::npos) {
+    directory = "'" + absl::StrReplaceAll(directory, {{"'", "'\\''"}}) + "'";
+  }
+  absl::Status status(error.code(), message.replace(at + kCommand.size(), 3, directory));
+  error.ForEachPayload([&status](absl::string_view type, const absl::Cord& payload) {
+    status.SetPayload(type, payload);
+  });
+  return status;
 }
 
 SupervisorOptions SupervisionOf(const ConnectorTask& task, const ConnectorOptions& options,
@@ -62,7 +79,9 @@ absl::Status ConnectorRunner::Start() {
 absl::Status ConnectorRunner::Join(StepResult* /*result*/) {
   absl::Status joined = log_.CheckUsable();
   if (joined.ok()) joined = HoldName();
-  if (!joined.ok()) Disconnect();
+  if (joined.ok()) return joined;
+  Disconnect();
+  backlog_.reset();
   return joined;
 }
 
@@ -86,7 +105,10 @@ absl::Status ConnectorRunner::Step(const StepRequest& request, StepResult* resul
   }
   MoveResult moved;
   absl::Status status = OpenAndMove(request.wait, &moved);
-  if (!status.ok()) Disconnect();
+  if (!status.ok()) {
+    status = WithDirectory(status, log_->options().directory);
+    Disconnect();
+  }
   RecordProgress(moved);
   *result = {.has_progressed = moved.records + moved.dead_letters > 0,
              .has_caught_up = moved.caught_up,
@@ -118,6 +140,8 @@ absl::Status ConnectorRunner::Open() {
   context.topic_id = [this](const std::string& topic) {
     return log_->DescribeTopic(topic).value_or(TopicDescription()).topic_id;
   };
+  context.leader_epoch = log_.LeaderEpoch();
+  transfer_->CompleteContext(&context);
   task_->Initialize(context);
   EVENTLOG_RETURN_IF_ERROR(transfer_->Open(&member_));
   return context.is_adopting ? EndAdoption(*log_, name_) : absl::OkStatus();
@@ -164,7 +188,7 @@ void ConnectorRunner::Observe(const RunStatus& status) {
     Report(ToStd(status.error.message()));
   }
   MutexLock lock(&mutex_);
-  if (status.state == State::kStandby) backlog_.reset();
+  if (status.state == State::kStandby) progress_.lag = 0;
 }
 
 void ConnectorRunner::Report(std::string_view what) {
@@ -173,9 +197,10 @@ void ConnectorRunner::Report(std::string_view what) {
 
 void ConnectorRunner::RecordProgress(const MoveResult& moved) {
   if (!moved.warning.empty()) Report(moved.warning);
+  backlog_ = moved.backlog;
   MutexLock lock(&mutex_);
   if (!moved.warning.empty()) progress_.warning = moved.warning;
-  if (moved.backlog.has_value()) backlog_ = moved.backlog;
+  if (moved.backlog.has_value()) progress_.lag = moved.backlog->records;
   progress_.records += moved.records;
   progress_.dead_letters += moved.dead_letters;
   if (moved.records > 0) progress_.last_record = clock_->Now();
@@ -190,7 +215,7 @@ ConnectorDescription ConnectorRunner::Describe() {
   now.state = static_cast<ConnectorDescription::State>(status.state);
   now.error = std::move(status.error);
   now.since = status.since;
-  now.lag = backlog_.has_value() ? backlog_->records : lag;
+  now.lag += lag;
   return now;
 }
 
@@ -199,14 +224,8 @@ ConnectorCounts ConnectorRunner::Count() {
   const bool is_standby = status.state == RunStatus::State::kStandby &&
                           ReasonOf(status.error) == ErrorReason::kGroupActive;
   MutexLock lock(&mutex_);
-  ConnectorCounts counts = {name_, status.state == RunStatus::State::kRunning || is_standby,
-                            progress_.records, progress_.dead_letters};
-  if (backlog_.has_value()) {
-    counts.backlog = backlog_->records;
-    counts.backlog_age_seconds =
-        std::max<int64_t>(absl::ToInt64Seconds(clock_->Now() - backlog_->oldest), 0);
-  }
-  return counts;
+  return {name_, status.state == RunStatus::State::kRunning || is_standby, progress_.records,
+          progress_.dead_letters};
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -38,6 +38,7 @@ class ConnectorRunner final : public CountedConnector, private Supervised {
   absl::Status Join(StepResult* result) override;
   bool HoldsName() override { return has_joined_ && !HasLostName(); }
   std::string TableId() override { return task_->TableId(); }
+  std::optional<SourceBacklog> Backlog() override { return backlog_; }
   absl::Status Step(const StepRequest& request, StepResult* result) override EVENTLOG_LOCKS(mutex_);
   void Observe(const RunStatus& status) override;
   absl::Status Leave() override;
@@ -71,10 +72,11 @@ class ConnectorRunner final : public CountedConnector, private Supervised {
   bool is_open_ = false;
   bool has_reported_ = false;  // the observer has received an error since the last success
   absl::Duration next_adoption_check_;
+  std::optional<SourceBacklog> backlog_;  // if the last step has counted it
 
   Mutex mutex_;
-  ConnectorDescription progress_ ABSL_GUARDED_BY(mutex_);  // without the supervisor's fields
-  std::optional<Backlog> backlog_ ABSL_GUARDED_BY(mutex_);
+  // Without the supervisor's fields. `lag` is the last known backlog of a source.
+  ConnectorDescription progress_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -15,6 +15,14 @@ bool SharedLog::is_replicated() const {
   return HandleAccess::State(log_)->storage().kind() == LogKind::kReplicated;
 }
 
+int32_t SharedLog::LeaderEpoch() {
+  Engine* const engine = HandleAccess::State(log_).get();
+  const ReadingCall call(engine);
+  if (!call.status().ok()) return -1;
+  const auto topic = engine->topics().Find(kConsumerOffsetsTopic);
+  return topic.ok() ? (*topic)->partition(0)->leader_epoch() : -1;
+}
+
 ConnectorList* SharedLog::connectors() { return HandleAccess::State(log_)->connectors(); }
 
 std::vector<std::string> SharedLog::ConsumerGroups() {

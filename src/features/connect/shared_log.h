@@ -33,6 +33,8 @@ class SharedLog {
   // Whether the log is read-only, in which case it cannot store the connector's committed offsets.
   bool is_read_only() const { return log_.options().open_mode == OpenMode::kReadOnly; }
   bool is_replicated() const;
+  // See TaskContext::leader_epoch.
+  int32_t LeaderEpoch();
   // Returns the log's list of running connectors, which is used for metrics.
   ConnectorList* connectors();
   // Like Log::ListGroups, but without work queues.

@@ -7,6 +7,8 @@
 #include "base/error.h"
 #include "client/redrive_topic.h"
 #include "connect/dead_letters.h"
+#include "connect/key_search.h"
+#include "eventlog/internal/lag.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {
@@ -21,6 +23,20 @@ constexpr int64_t kBytesPerRecord = 256;
 // Maximum number of consecutive dead letters per topic. A target system that is not ready may
 // reject every record as invalid; without this limit, all records would become dead letters.
 constexpr int kMaxConsecutiveRejections = 1'000;
+
+// Adds the remedy and its risk to the error of an inbox that is ahead of a restored log.
+absl::Status WithAdoption(const absl::Status& error, std::string_view inbox) {
+  const ErrorReason reason = ReasonOf(error);
+  if (reason != ErrorReason::kLogTruncated && reason != ErrorReason::kBeyondHighWatermark)
+    return error;
+  const absl::Status explained = MakeError(
+      reason, fmt::format("{}. To continue at the log's position, run `eventlog connector adopt "
+                          "LOG {}`. Records that are produced again after a restore are then "
+                          "applied again, unless the handler deduplicates by the header `id`",
+                          std::string(error.message()), inbox));
+  const std::optional<int64_t> actual = ActualOffset(error);
+  return actual.has_value() ? WithActualOffset(explained, *actual) : explained;
+}
 
 }  // namespace
 
@@ -56,6 +72,18 @@ absl::StatusOr<Consumer> SinkTransfer::NewReader() {
     };
   }
   return log_->NewConsumer(std::move(reading));
+}
+
+void SinkTransfer::CompleteContext(TaskContext* context) {
+  context->has_key_since = [this](const Record& record, int64_t offset) {
+    TopicPartition partition = {record.topic, record.partition};
+    for (std::size_t i = 0; i < kept_.size(); ++i) {
+      if (&kept_[i] != &record) continue;
+      const Record original = Original(polled_indexes_[i]);  // the transform may have renamed it
+      partition = {original.topic, original.partition};
+    }
+    return HasKeySince(*log_, partition, offset, options_.transform, record);
+  };
 }
 
 // --- resuming
@@ -95,7 +123,7 @@ absl::Status SinkTransfer::SeekToStoredOffsets() {
     EVENTLOG_ASSIGN_OR_RETURN(offsets, log_->CommittedOffsets(options_.name));
   }
   const OffsetMap kept = ByPartition(*offsets);
-  LoadMetadata(kept);
+  EVENTLOG_RETURN_IF_ERROR(LoadMetadata(kept));
   for (const TopicPartition& partition : reader_.Assignment()) {
     const auto stored_offset = kept.find(partition);
     EVENTLOG_RETURN_IF_ERROR(
@@ -104,14 +132,18 @@ absl::Status SinkTransfer::SeekToStoredOffsets() {
   return task_->Kind() == "inbox" ? CommitDurable() : absl::OkStatus();
 }
 
-void SinkTransfer::LoadMetadata(const OffsetMap& kept) {
+absl::Status SinkTransfer::LoadMetadata(const OffsetMap& kept) {
   const auto ids = kept.find({std::string(kSinkStateTopic), kIdsPartition});
   stored_ids_ = ids == kept.end() ? TopicIds() : DecodeTopicIds(ids->second.metadata);
-  if (target_keeps_offsets_) return;
-  const auto naming = kept.find({std::string(kSinkStateTopic), kNamingPartition});
-  stored_naming_ = naming == kept.end() ? "" : naming->second.metadata;
+  if (target_keeps_offsets_) return absl::OkStatus();
+  const auto note = kept.find({std::string(kSinkStateTopic), kNamingPartition});
+  const std::string stored = note == kept.end() ? "" : note->second.metadata;
   const bool has_begun = ids != kept.end();
-  naming_ = task_->Naming(has_begun ? std::optional(stored_naming_) : std::nullopt);
+  std::string naming = task_->Naming(has_begun ? std::optional(stored) : std::nullopt);
+  if (naming == stored) return absl::OkStatus();
+  WriteBatch batch;
+  AddMetadata(kNamingPartition, std::move(naming), &batch);
+  return log_->Write(batch);
 }
 
 absl::Status SinkTransfer::SeekPartition(const TopicPartition& partition,
@@ -131,7 +163,8 @@ absl::Status SinkTransfer::SeekPartition(const TopicPartition& partition,
     }
     return absl::OkStatus();
   }
-  EVENTLOG_RETURN_IF_ERROR(SeekToStoredOffset(&reader_, *kept, id, location()));
+  const absl::Status moved = SeekToStoredOffset(&reader_, *kept, id, location());
+  if (!moved.ok()) return task_->Kind() == "inbox" ? WithAdoption(moved, options_.name) : moved;
   TopicPartitionOffset& stored_offset = put_[partition];
   stored_offset = *kept;
   stored_offset.metadata = id;
@@ -409,7 +442,7 @@ absl::Status SinkTransfer::CommitDurable() {
     MutexLock lock(&mutex_);
     for (const auto& [topic, id] : topic_ids_) ids[topic] = id;
   }
-  AddMetadata(ids, &batch);
+  if (ids != stored_ids_) AddMetadata(kIdsPartition, EncodeTopicIds(ids), &batch);
   if (log_.is_read_only()) {
     MutexLock lock(&mutex_);
     stored_ = committed;
@@ -418,18 +451,13 @@ absl::Status SinkTransfer::CommitDurable() {
   }
   committed_ = std::move(committed);
   stored_ids_ = std::move(ids);
-  stored_naming_ = naming_;
   return absl::OkStatus();
 }
 
-void SinkTransfer::AddMetadata(const TopicIds& ids, WriteBatch* batch) {
-  const auto add = [&](int32_t partition, std::string text) {
-    const TopicPartitionOffset note = {
-        .topic = std::string(kSinkStateTopic), .partition = partition, .metadata = std::move(text)};
-    batch->CommitOffsets(member_->GroupMetadata(), {&note, 1});
-  };
-  if (ids != stored_ids_) add(kIdsPartition, EncodeTopicIds(ids));
-  if (naming_ != stored_naming_) add(kNamingPartition, naming_);
+void SinkTransfer::AddMetadata(int32_t partition, std::string text, WriteBatch* batch) {
+  const TopicPartitionOffset note = {
+      .topic = std::string(kSinkStateTopic), .partition = partition, .metadata = std::move(text)};
+  batch->CommitOffsets(member_->GroupMetadata(), {&note, 1});
 }
 
 // --- CatchUp and Lag
@@ -477,9 +505,11 @@ int64_t SinkTransfer::Lag() {
     if (!description.ok()) continue;
     for (std::size_t i = 0; i < description->partitions.size(); ++i) {
       const Watermarks& ends = description->partitions[i].watermarks;
-      const auto done = committed.find({topic, static_cast<int32_t>(i)});
+      const TopicPartition partition = {topic, static_cast<int32_t>(i)};
+      const auto done = committed.find(partition);
       const int64_t from = done == committed.end() ? 0 : done->second.offset;
-      lag += std::max<int64_t>(ends.high_watermark - std::max(ends.log_start_offset, from), 0);
+      lag +=
+          LagBetween(*log_, partition, std::max(ends.log_start_offset, from), ends.high_watermark);
     }
   }
   return lag;

@@ -32,6 +32,7 @@ class SinkTransfer : public Transfer {
   // Creates the consumer that Open uses, for the topics that exist. Fails with InvalidArgument
   // (kInvalidOption), or with NotFound (kUnknownTopic) if none exists.
   absl::StatusOr<Consumer> NewReader();
+  void CompleteContext(TaskContext* context) override;
   absl::Status Open(const Consumer* member) override EVENTLOG_LOCKS(mutex_);
   absl::Status Move(absl::Duration timeout, MoveResult* moved) override EVENTLOG_LOCKS(mutex_);
   absl::Status Trouble() const override;
@@ -44,10 +45,10 @@ class SinkTransfer : public Transfer {
  private:
   bool IsMissing(const std::string& topic);
   absl::Status SeekToStoredOffsets() EVENTLOG_LOCKS(mutex_);
-  // These two methods load and store the topic IDs and the naming scheme, which the connector's
-  // group holds in addition to offsets.
-  void LoadMetadata(const OffsetMap& kept);
-  void AddMetadata(const TopicIds& ids, WriteBatch* batch);
+  // Loads the topic IDs and the naming scheme, which the connector's group holds in addition to
+  // offsets, and stores the scheme if the task changes it.
+  absl::Status LoadMetadata(const OffsetMap& kept);
+  void AddMetadata(int32_t partition, std::string text, WriteBatch* batch);
   // `kept` is null if neither the target nor the group has an offset for this partition.
   absl::Status SeekPartition(const TopicPartition& partition, const TopicPartitionOffset* kept)
       EVENTLOG_LOCKS(mutex_);
@@ -87,8 +88,6 @@ class SinkTransfer : public Transfer {
   bool has_named_missing_ = false;
   bool target_keeps_offsets_ = false;
   TopicIds stored_ids_;  // the topic IDs that the connector's group stores
-  std::string naming_;
-  std::string stored_naming_;
 
   ConsumerRecords polled_;
   std::vector<Record> kept_;                 // the records of polled_ that the transform kept

@@ -77,8 +77,8 @@ absl::Status SourceTransfer::Move(absl::Duration timeout, MoveResult* moved) {
         "them");
   }
   const bool has_data = has_moved || !read.records.empty();
-  Backlog before = {read.remaining.value_or(0) + std::ssize(read.records)};
-  Backlog after = {read.remaining.value_or(0)};
+  SourceBacklog before = {read.remaining.value_or(0) + std::ssize(read.records)};
+  SourceBacklog after = {read.remaining.value_or(0)};
   if (!read.records.empty()) before.oldest = TimeOf(read.records.front());
   if (!read.records.empty() && after.records > 0) after.oldest = TimeOf(read.records.back());
   if (read.remaining.has_value()) moved->backlog = before;

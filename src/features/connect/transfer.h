@@ -9,16 +9,11 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "eventlog/connector.h"
 #include "eventlog/consumer.h"
 #include "eventlog/health.h"
 
 namespace eventlog::inline v1::internal {
-
-// The records of a source that are not in the log yet.
-struct Backlog {
-  int64_t records = 0;
-  absl::Time oldest = absl::InfiniteFuture();
-};
 
 // The outcome of one Transfer::Move. It is valid even if the call has failed.
 struct MoveResult {
@@ -28,8 +23,8 @@ struct MoveResult {
   // No records were available, and the task may have returned without blocking. The runner may
   // sleep before the next step.
   bool may_pause = false;
-  std::string warning = {};             // see SourceRecords::warning and SinkTask::TakeWarning
-  std::optional<Backlog> backlog = {};  // unset: unknown or unchanged
+  std::string warning = {};  // see SourceRecords::warning and SinkTask::TakeWarning
+  std::optional<SourceBacklog> backlog = {};          // unset: unknown
   absl::Duration retry_after = absl::ZeroDuration();  // see PutFailure
   // The records that caused the error of Move or Trouble, if known. Each failed Move counts as a
   // try.
@@ -41,6 +36,8 @@ struct MoveResult {
 class Transfer {
  public:
   virtual ~Transfer() = default;
+  // Sets the fields that only this transfer can provide. Called before each Open.
+  virtual void CompleteContext(TaskContext* /*context*/) {}
   // Connects to the external system and the log, and finds the position at which to resume. Called
   // again after every error, and after `member` has rejoined. `member` holds the connector's name
   // and fences its writes. It must stay valid until Stop.

@@ -8,6 +8,7 @@
 #include "event_store/event_format.h"
 #include "event_store/page_reader.h"
 #include "event_store/validation.h"
+#include "eventlog/internal/leadership.h"
 #include "eventlog/interruptible.h"
 #include "fmt/format.h"
 
@@ -80,7 +81,7 @@ absl::Status CheckUsable(const Store* store) {
 }
 
 absl::StatusOr<CommitResult> ExecuteCommand(Store* store, std::string_view id,
-                                            CommandHandler handler) {
+                                            CommandHandler handler, int64_t term) {
   EVENTLOG_RETURN_IF_ERROR(CheckOptionalName("the command ID", id));
   const absl::Duration deadline = store->clock()->Monotonic() + store->retry_timeout();
   const absl::Duration reserve_at = Clock::System()->Monotonic() + kReserveAfter;
@@ -104,7 +105,11 @@ absl::StatusOr<CommitResult> ExecuteCommand(Store* store, std::string_view id,
     if (interruptions >= kInterruptionsBeforeBuffering) attempt.BufferReads();
     absl::StatusOr<CommitResult> result = attempt.Run(handler, &ticket);
     if (attempt.has_reused_id()) continue;
-    if (!attempt.is_stale()) return result;
+    if (!attempt.is_stale()) {
+      if (attempt.has_written()) return result;
+      EVENTLOG_RETURN_IF_ERROR(internal::ConfirmLeadership(store->log(), term));
+      return result;
+    }
     if (attempt.was_interrupted()) ++interruptions;
     if (store->clock()->Monotonic() >= deadline || internal::IsInterrupted()) {
       return internal::Annotate(
@@ -117,6 +122,11 @@ absl::StatusOr<CommitResult> ExecuteCommand(Store* store, std::string_view id,
     store->reservations().Release(ticket);
     ticket = attempt.Reserve();
   }
+}
+
+absl::Status ExecuteReadOnly(const EventStore& store, CommandHandler handler) {
+  EVENTLOG_RETURN_IF_ERROR(CheckUsable(Store::Of(store).get()));
+  return ExecuteCommand(Store::Of(store).get(), "", handler, /*term=*/0).status();
 }
 
 Ticket CommandAttempt::Reserve() const {
@@ -172,6 +182,7 @@ absl::StatusOr<CommitResult> CommandAttempt::Commit(Ticket* ticket) {
     states_.Confirm(store_, result->position);
   }
   has_reused_id_ = writer.has_reused_id();
+  has_written_ = ReasonOf(result.status()) != ErrorReason::kConflict;
   // The release fails if the cache topic was deleted concurrently.
   const bool has_lost_cache = *ticket != kNoTicket &&
                               FailedIndex(result.status()) == release_index &&

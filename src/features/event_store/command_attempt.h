@@ -21,8 +21,9 @@ using EventVisitor = absl::FunctionRef<absl::Status(const EventView&)>;
 // store.
 absl::Status CheckUsable(const Store* store);
 
+// A result that stores nothing holds only if this replica still leads in `term`; see LeaderTerm.
 absl::StatusOr<CommitResult> ExecuteCommand(Store* store, std::string_view id,
-                                            CommandHandler handler);
+                                            CommandHandler handler, int64_t term);
 
 class CommandAttempt {
  public:
@@ -42,6 +43,8 @@ class CommandAttempt {
   // Returns the error of a read.
   absl::Status Rehearse(CommandHandler handler);
   bool was_rejected() const { return was_rejected_; }
+  // Whether the result of Run is that of a write, rather than a decision from the view.
+  bool has_written() const { return has_written_; }
   // Whether Run has failed because another commit has the command ID.
   bool has_reused_id() const { return has_reused_id_; }
   // Whether Run or Rehearse has failed only because the store has changed since the view.
@@ -91,6 +94,7 @@ class CommandAttempt {
   bool is_rehearsal_ = false;
   bool was_rejected_ = false;
   bool has_reused_id_ = false;
+  bool has_written_ = false;
 };
 
 }  // namespace eventlog::inline v1::event_store_internal

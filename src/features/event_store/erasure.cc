@@ -146,7 +146,7 @@ absl::Status FinishErasures(Store* store, absl::Duration lock_timeout, IfLocked 
   for (int attempts = 1;; ++attempts) {
     const absl::StatusOr<Consumer> lock = LockErasures(store, lock_timeout);
     if (ReasonOf(lock.status()) == ErrorReason::kGroupActive && if_locked == IfLocked::kReturn) {
-      return absl::OkStatus();
+      return lock.status();
     }
     absl::Status status =
         TryFinishErasures(store, lock.ok() ? lock->GroupMetadata() : ConsumerGroupMetadata());
@@ -227,8 +227,8 @@ absl::Status RemoveHiddenEvents(Store* store) {
   const absl::Status finished = FinishErasures(store, absl::Seconds(5), IfLocked::kContinue);
   if (finished.ok()) return finished;
   return internal::Annotate(
-      finished, fmt::format("the erased events of {} are hidden, but may remain on disk until the "
-                            "next Erase or FinishErasures",
+      finished, fmt::format("the erased events of {} are hidden, but may remain on disk until a "
+                            "retry succeeds",
                             store->name()));
 }
 

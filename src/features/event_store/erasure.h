@@ -21,7 +21,7 @@ absl::StatusOr<HiddenEvents> HideEvents(Store* store, const std::vector<Erasure>
                                         absl::Duration remove_within);
 // Performs steps 2 to 4 for all unfinished erasures.
 absl::Status RemoveHiddenEvents(Store* store);
-// Like RemoveHiddenEvents, unless a live process is doing the same.
+// Like RemoveHiddenEvents, but fails with kGroupActive if a live process is doing the same.
 absl::Status ResumeErasures(Store* store);
 
 }  // namespace eventlog::inline v1::event_store_internal

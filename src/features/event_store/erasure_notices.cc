@@ -5,9 +5,17 @@
 
 namespace eventlog::inline v1::event_store_internal {
 
+absl::Time RemovalStart(absl::Time time, absl::Time deadline) {
+  // Without time to wait, as in Erase, the caller normally removes the events itself.
+  if (deadline <= time) return time + absl::Seconds(1);
+  const absl::Duration allowed = deadline - time;
+  return deadline - std::max(allowed / 10, std::min(allowed / 2, absl::Minutes(1)));
+}
+
 void ErasureNotices::Add(const Erasure& erasure, const Notice& notice) {
   Notice& known = erasure.tag.empty() ? streams[erasure.stream] : tags[erasure.tag];
-  known = {std::max(known.position, notice.position), std::min(known.deadline, notice.deadline)};
+  known = {std::max(known.position, notice.position), std::min(known.deadline, notice.deadline),
+           std::min(known.start, notice.start)};
 }
 
 void ErasureNotices::AddAll(const ErasureNotices& other) {
@@ -67,6 +75,16 @@ int64_t UnfinishedErasures::NoticeOf(const EventView& event) const {
   int64_t last = kStartPosition;
   for (const auto& layer : layers_) last = std::max(last, layer->NoticeOf(event));
   return last;
+}
+
+absl::Time UnfinishedErasures::FirstStart() const {
+  absl::Time first = absl::InfiniteFuture();
+  for (const auto& layer : layers_) {
+    for (const auto* const notices : {&layer->streams, &layer->tags}) {
+      for (const auto& [name, notice] : *notices) first = std::min(first, notice.start);
+    }
+  }
+  return first;
 }
 
 ErasureNotices UnfinishedErasures::All() const {

@@ -12,10 +12,15 @@
 
 namespace eventlog::inline v1::event_store_internal {
 
+// Returns when the removal of the events that were hidden at `time` begins without a call: late, so
+// that it covers many erasures, but early enough to end by the deadline, even after retries.
+absl::Time RemovalStart(absl::Time time, absl::Time deadline);
+
 struct ErasureNotices {
   struct Notice {
     int64_t position = kStartPosition;             // of the last notice of the name
     absl::Time deadline = absl::InfiniteFuture();  // the earliest one
+    absl::Time start = absl::InfiniteFuture();     // the earliest RemovalStart
   };
   using Notices = std::map<std::string, Notice, std::less<>>;
   Notices streams;
@@ -44,6 +49,7 @@ class UnfinishedErasures {
   bool Include(const EventView& event) const {
     return !empty() && NoticeOf(event) != kStartPosition;
   }
+  absl::Time FirstStart() const;
   ErasureNotices All() const;
 
  private:

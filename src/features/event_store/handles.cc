@@ -2,15 +2,18 @@
 #include <utility>
 
 #include "base/error.h"
+#include "event_store/checkpoint_wait.h"
 #include "event_store/command_attempt.h"
 #include "event_store/commit_writer.h"
 #include "event_store/erasure.h"
+#include "event_store/erasure_timer.h"
 #include "event_store/event_format.h"
 #include "event_store/page_reader.h"
 #include "event_store/stream_version.h"
 #include "event_store/subscriber.h"
 #include "event_store/validation.h"
 #include "eventlog/event_store.h"
+#include "eventlog/internal/leadership.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1 {
@@ -59,7 +62,9 @@ absl::StatusOr<std::shared_ptr<event_store_internal::Store>> OpenStore(
   const bool is_due = view.unfinished.All().FirstDeadline() <= state->clock()->Now();
   if (!is_due || !topic->CheckErasable().ok()) return state;
   const absl::Status finished = ResumeErasures(state.get());
-  if (finished.ok() || IsRetriable(finished) || absl::IsDataLoss(finished)) return state;
+  const bool may_retry = IsRetriable(finished) || absl::IsDataLoss(finished) ||
+                         ReasonOf(finished) == ErrorReason::kGroupActive;
+  if (finished.ok() || may_retry) return state;
   return finished;
 }
 
@@ -73,6 +78,7 @@ absl::StatusOr<EventStore> EventStore::Open(Log& log, std::string_view name,
                               "cannot open the event store " +
                                   event_store_internal::Quoted(name.substr(0, kMaxStoreNameBytes)));
   }
+  event_store_internal::ErasureTimer::AttachTo(*state);
   EventStore opened;
   opened.state_ = *std::move(state);
   return opened;
@@ -82,14 +88,21 @@ absl::StatusOr<CommitResult> EventStore::Append(const std::vector<NewEvent>& eve
                                                 const EventAppendOptions& options) const {
   EVENTLOG_RETURN_IF_ERROR(CheckOpen(state_));
   state_->reservations().AwaitTurn(event_store_internal::kNoTicket, events);
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t term, internal::LeaderTerm(state_->log()));
   EVENTLOG_ASSIGN_OR_RETURN(event_store_internal::StoreView view, state_->View());
-  return event_store_internal::CommitWriter(state_.get(), events, options).Write(std::move(view));
+  absl::StatusOr<CommitResult> result =
+      event_store_internal::CommitWriter(state_.get(), events, options).Write(std::move(view));
+  if (!result.ok() && ReasonOf(result.status()) == ErrorReason::kConflict) {
+    EVENTLOG_RETURN_IF_ERROR(internal::ConfirmLeadership(state_->log(), term));
+  }
+  return result;
 }
 
 absl::StatusOr<CommitResult> EventStore::Execute(
     std::string_view command_id, absl::FunctionRef<absl::Status(Command&)> handler) const {
   EVENTLOG_RETURN_IF_ERROR(CheckOpen(state_));
-  return ExecuteCommand(state_.get(), command_id, handler);
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t term, internal::LeaderTerm(state_->log()));
+  return ExecuteCommand(state_.get(), command_id, handler, term);
 }
 
 absl::Status EventStore::Read(const EventQuery& query, EventRange range, EventPage* page) const {
@@ -119,11 +132,16 @@ absl::StatusOr<EventStoreDescription> EventStore::Describe() const {
   EVENTLOG_RETURN_IF_ERROR(CheckOpen(state_));
   EVENTLOG_ASSIGN_OR_RETURN(const event_store_internal::StoreView view, state_->View());
   const event_store_internal::ErasureNotices unfinished = view.unfinished.All();
+  // The timer may not have noticed yet that another process has finished the erasures.
+  const absl::Status erasure_error = view.unfinished.empty()
+                                         ? absl::OkStatus()
+                                         : event_store_internal::ErasureTimer::LastError(*state_);
   return EventStoreDescription{.head = view.head,
                                .unfinished_erasures = unfinished.DueAt(absl::InfiniteFuture()),
                                .snapshot_error = state_->snapshots().last_error(),
                                .overdue_erasures = unfinished.DueAt(state_->clock()->Now()),
-                               .erasure_deadline = unfinished.FirstDeadline()};
+                               .erasure_deadline = unfinished.FirstDeadline(),
+                               .erasure_error = erasure_error};
 }
 
 absl::StatusOr<EventSubscription> EventStore::Subscribe(SubscriptionOptions options) const {
@@ -147,13 +165,17 @@ absl::StatusOr<int64_t> EventStore::Erase(const Erasure& erasure) const {
 
 absl::StatusOr<int64_t> EventStore::EraseAll(const std::vector<Erasure>& erasures) const {
   EVENTLOG_RETURN_IF_ERROR(CheckOpen(state_));
-  return EraseEvents(state_.get(), erasures);
+  absl::StatusOr<int64_t> position = EraseEvents(state_.get(), erasures);
+  if (!position.ok()) event_store_internal::ErasureTimer::Update(*state_);
+  return position;
 }
 
 absl::StatusOr<HiddenEvents> EventStore::Hide(const std::vector<Erasure>& erasures,
                                               absl::Duration remove_within) const {
   EVENTLOG_RETURN_IF_ERROR(CheckOpen(state_));
-  return HideEvents(state_.get(), erasures, remove_within);
+  absl::StatusOr<HiddenEvents> hidden = HideEvents(state_.get(), erasures, remove_within);
+  event_store_internal::ErasureTimer::Update(*state_);
+  return hidden;
 }
 
 absl::Status EventStore::FinishErasures() const {

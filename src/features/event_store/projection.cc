@@ -4,9 +4,11 @@
 
 #include "base/error.h"
 #include "base/mutex.h"
+#include "event_store/checkpoint_wait.h"
 #include "event_store/command_attempt.h"
 #include "event_store/validation.h"
 #include "event_store/view_updater.h"
+#include "eventlog/internal/leadership.h"
 #include "supervisor/supervisor.h"
 
 namespace eventlog::inline v1 {
@@ -14,6 +16,7 @@ namespace event_store_internal {
 namespace {
 
 constexpr absl::Duration kManualClockPause = absl::Milliseconds(2);
+constexpr absl::Duration kPurgeWait = absl::Seconds(1);
 constexpr absl::Duration kMaxRefusalBackoff = absl::Seconds(5);  // until it notices the remedy
 
 absl::Status CheckProjectionOptions(const ProjectionOptions& options) {
@@ -26,6 +29,9 @@ absl::Status CheckProjectionOptions(const ProjectionOptions& options) {
   if (options.database != nullptr && options.name.empty()) {
     return Invalid("a projection with a database needs a name");
   }
+  if (options.local && (options.database == nullptr || !options.dead_letter_topic.empty())) {
+    return Invalid("a local projection needs a database, and cannot have a dead_letter_topic");
+  }
   if (options.retry_backoff < absl::Milliseconds(1) ||
       options.retry_backoff > internal::Supervisor::kMaxBackoff) {
     return Invalid("retry_backoff must be 1 ms to 1 min");
@@ -33,6 +39,11 @@ absl::Status CheckProjectionOptions(const ProjectionOptions& options) {
   EVENTLOG_RETURN_IF_ERROR(CheckOptionalName("the name of the projection", options.name));
   EVENTLOG_RETURN_IF_ERROR(CheckAtLeast("max_poll_events", options.max_poll_events, 1));
   return CheckQuery(options.query);
+}
+
+bool IsStandby(const absl::Status& joined) {
+  return ReasonOf(joined) == ErrorReason::kNotLeader ||
+         ReasonOf(joined) == ErrorReason::kGroupActive;
 }
 
 bool IsLostHistory(const absl::Status& error) {
@@ -49,10 +60,10 @@ class ProjectionRunner final : private internal::Supervised {
   ProjectionRunner(const EventStore& store, ProjectionOptions options)
       : store_(Store::Of(store)),
         options_(std::move(options)),
-        coordinator_(store,
-                     {options_.name, options_.version, options_.query, options_.reset != nullptr}),
+        coordinator_(store, {options_.name, options_.version, options_.query,
+                             options_.reset != nullptr, options_.local}),
         supervisor_(store_->log(), this,
-                    {.name = options_.name,
+                    {.name = options_.local ? "" : options_.name,
                      .kind = "view",
                      .noun = "projection",
                      .thread_name = "eventlog-view",
@@ -69,10 +80,16 @@ class ProjectionRunner final : private internal::Supervised {
       if (options_.standby) EVENTLOG_RETURN_IF_ERROR(coordinator_.Announce());
       if (options_.database != nullptr) EVENTLOG_RETURN_IF_ERROR(coordinator_.RequestCheck());
     }
+    if (options_.local || (options_.database != nullptr && internal::IsReplicated(store_->log()))) {
+      own_view_ = store_->own_views()->Add(options_.name, options_.query, options_.local);
+    }
     internal::StepResult ignored;
     const absl::Status joined = Join(&ignored);
+    if (own_view_ != nullptr && IsStandby(joined)) {
+      EVENTLOG_RETURN_IF_ERROR(updater_->MarkUnused());
+    }
     // A worker of an old release must be able to restart while a new one is being deployed.
-    const bool retries = options_.standby && IsRefusal(joined);
+    const bool retries = (options_.standby && IsRefusal(joined)) || IsBehindView(joined);
     if (retries) SetUpdater(nullptr);
     absl::Status started = supervisor_.Start(retries ? absl::OkStatus() : joined);
     if (!started.ok()) Leave().IgnoreError();
@@ -93,8 +110,7 @@ class ProjectionRunner final : private internal::Supervised {
 
   absl::Status CatchUp(absl::Duration timeout) {
     EVENTLOG_ASSIGN_OR_RETURN(const StoreView view, store_->View());
-    const bool has_group =
-        !options_.name.empty() && store_->log().options().open_mode != OpenMode::kReadOnly;
+    const bool has_group = HasGroup(*store_, options_);
     WakeReader();  // so that it notices a request to rebuild
     return supervisor_.Await(timeout, [&] {
       const ProjectionDescription now = Describe();
@@ -104,17 +120,25 @@ class ProjectionRunner final : private internal::Supervised {
     });
   }
 
-  void Close() { supervisor_.Close().IgnoreError(); }
+  void Close() EVENTLOG_LOCKS(mutex_) {
+    if (supervisor_.Forked() || !supervisor_.Close().ok()) return;
+    const internal::MutexLock lock(&mutex_);
+    own_view_.reset();
+  }
 
  private:
   // An updater that has failed keeps the name until the retry replaces it.
   absl::Status Join(internal::StepResult* result) override EVENTLOG_LOCKS(mutex_) {
     if (updater_ != nullptr && !has_failed_) return absl::OkStatus();
     SetUpdater(nullptr);
+    has_joined_as_follower_ = !internal::LeaderTerm(store_->log()).ok();
     auto updater = std::make_unique<ViewUpdater>(store_, options_,
                                                  options_.name.empty() ? nullptr : &coordinator_);
     absl::Status started = updater->Start(Describe().checkpoint);
     SetUpdater(std::move(updater));
+    if (own_view_ != nullptr && IsStandby(started) && own_view_->is_awaited.exchange(false)) {
+      own_view_->checkpoint.store(updater_->PeekCheckpoint().value_or(kStartPosition));
+    }
     if (!started.ok()) return Fail(started, result);
     has_failed_ = false;
     RecordProgress({});
@@ -127,11 +151,14 @@ class ProjectionRunner final : private internal::Supervised {
       EVENTLOG_LOCKS(mutex_) {
     const bool is_manual = store_->clock()->IsManual();  // a wait would advance that clock
     ViewUpdater::Progress progress;
+    // The supervisor neither waits nor pauses in a state of trouble.
+    const absl::Duration wait = updater_->purger().error().ok() ? request.wait : kPurgeWait;
     const absl::Status status =
-        updater_->Update(is_manual ? absl::ZeroDuration() : request.wait, &progress);
+        updater_->Update(is_manual ? absl::ZeroDuration() : wait, &progress);
     RecordProgress(progress);
     if (!status.ok()) return Fail(status, result);
     if (is_manual && progress.is_idle) result->pause = kManualClockPause;
+    result->trouble = updater_->purger().error();
     if (progress.handler_error.ok()) return absl::OkStatus();
     result->has_progressed = progress.events + progress.skipped > 0;
     result->is_final = result->releases_name = progress.is_final;
@@ -142,7 +169,7 @@ class ProjectionRunner final : private internal::Supervised {
   absl::Status Fail(const absl::Status& error, internal::StepResult* result) {
     has_failed_ = true;
     const ErrorReason reason = ReasonOf(error);
-    if (IsRefusal(error)) {
+    if (IsRefusal(error) || IsBehindView(error)) {
       result->releases_name = reason == ErrorReason::kConfigMismatch;
       result->max_backoff = kMaxRefusalBackoff;
       return error;
@@ -160,6 +187,13 @@ class ProjectionRunner final : private internal::Supervised {
     return reason == ErrorReason::kConfigMismatch || reason == ErrorReason::kWrongLog ||
            reason == ErrorReason::kDurableDataMissing ||
            (IsLostHistory(error) && options_.reset != nullptr);
+  }
+
+  // After a power loss or the replacement of its directory, a follower has yet to receive events
+  // that its local view already has.
+  bool IsBehindView(const absl::Status& error) const {
+    return options_.local && has_joined_as_follower_ &&
+           ReasonOf(error) == ErrorReason::kBeyondHighWatermark;
   }
 
   absl::Status Leave() override EVENTLOG_LOCKS(mutex_) {
@@ -181,6 +215,7 @@ class ProjectionRunner final : private internal::Supervised {
   void RecordProgress(const ViewUpdater::Progress& progress) EVENTLOG_LOCKS(mutex_) {
     const internal::MutexLock lock(&mutex_);
     progress_.checkpoint = updater_->checkpoint();
+    if (own_view_ != nullptr) own_view_->checkpoint.store(progress_.checkpoint);
     progress_.events += progress.events;
     progress_.skipped += progress.skipped;
   }
@@ -190,6 +225,8 @@ class ProjectionRunner final : private internal::Supervised {
   ViewCoordinator coordinator_;
   internal::Supervisor supervisor_;
   bool has_failed_ = false;
+  bool has_joined_as_follower_ = false;
+  std::shared_ptr<OwnView> own_view_;  // null unless WaitFor must consult the database
   internal::Mutex mutex_;
   std::unique_ptr<ViewUpdater> updater_;  // replaced under mutex_, which WakeReader holds
   ProjectionDescription progress_ ABSL_GUARDED_BY(mutex_);  // without the supervisor's fields

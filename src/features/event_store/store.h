@@ -1,10 +1,12 @@
 // The state that the handles of one open event store share.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "event_store/own_views.h"
 #include "event_store/reservations.h"
 #include "event_store/snapshots.h"
 #include "event_store/store_view.h"
@@ -12,6 +14,8 @@
 #include "eventlog/event_store.h"
 
 namespace eventlog::inline v1::event_store_internal {
+
+class ErasureTimer;
 
 // Thread-safe.
 class Store {
@@ -41,6 +45,15 @@ class Store {
   Snapshots& snapshots() { return snapshots_; }
   CacheTopic& cache() { return cache_; }
   Reservations& reservations() { return reservations_; }
+  const std::shared_ptr<OwnViews>& own_views() const { return own_views_; }
+  // Null if the log is closed.
+  std::shared_ptr<ErasureTimer> timer() const { return timer_.lock(); }
+  // Shares the timer and the views of the store that this log has opened first. Call it before the
+  // store is returned to the application.
+  void Join(const std::shared_ptr<ErasureTimer>& timer, const Store& first) {
+    timer_ = timer;
+    if (&first != this) own_views_ = first.own_views_;
+  }
   // See ViewTracker::Current.
   absl::StatusOr<StoreView> View(int64_t commit_end = 0) { return views_.Current(commit_end); }
 
@@ -54,6 +67,8 @@ class Store {
   Snapshots snapshots_{topic_, &cache_, id_};
   Reservations reservations_{&cache_};
   ViewTracker views_{log_, topic_};
+  std::shared_ptr<OwnViews> own_views_ = std::make_shared<OwnViews>();
+  std::weak_ptr<ErasureTimer> timer_;  // it may own this store
 };
 
 }  // namespace eventlog::inline v1::event_store_internal

@@ -117,7 +117,8 @@ absl::Status ViewTracker::Advance(int64_t head, StoreView* view) const {
     const std::optional<int64_t> position = NumberIn(record.headers(), kPositionHeader);
     if (const std::optional<Erasure> erasure = ErasureIn(record)) {
       view->last_erasure = record.offset();
-      added.Add(*erasure, {record.offset(), DeadlineIn(record)});
+      const absl::Time deadline = DeadlineIn(record);
+      added.Add(*erasure, {record.offset(), deadline, RemovalStart(record.timestamp(), deadline)});
     } else if (record.headers().Last(kRestoredHeader.key).has_value()) {
       view->gaps.push_back({position.value_or(kStartPosition), record.offset()});
     } else if (position.has_value()) {

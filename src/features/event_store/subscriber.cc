@@ -7,9 +7,6 @@
 #include "event_store/event_format.h"
 #include "event_store/page_reader.h"
 #include "event_store/validation.h"
-#include "event_store/view_releases.h"
-#include "eventlog/interruptible.h"
-#include "eventlog/lineage.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::event_store_internal {
@@ -17,22 +14,6 @@ namespace {
 
 constexpr absl::Duration kShortestPause = absl::Microseconds(50);
 constexpr absl::Duration kLongestPause = absl::Milliseconds(20);
-
-// Whether the group's checkpoint may differ from that of the view's database. A restore brings back
-// only the former.
-bool AwaitsCheck(const ViewReleases& releases, const StoreView& view, int64_t committed) {
-  const bool is_restored = !view.gaps.empty() && committed < view.gaps.back().marker;
-  return releases.check.has_value() || (is_restored && !releases.started.empty());
-}
-
-// Returns the error of an invalid view, unless its remedy has been requested.
-absl::Status CheckViewIsValid(Store* store, std::string_view name) {
-  // An adoption ends after it has deleted the error, so the order of the reads matters.
-  EVENTLOG_ASSIGN_OR_RETURN(const bool is_adopting, IsAdopting(store->log(), name));
-  EVENTLOG_ASSIGN_OR_RETURN(const ViewReleases releases, ViewReleases::Load(store, name));
-  if (is_adopting || releases.AwaitsRebuild()) return absl::OkStatus();
-  return releases.check.value_or(absl::OkStatus());
-}
 
 }  // namespace
 
@@ -42,45 +23,6 @@ absl::StatusOr<int64_t> CommittedCheckpoint(Store* store, std::string_view name)
     if (committed.topic == store->name() && committed.partition == 0) return committed.offset - 1;
   }
   return kStartPosition;
-}
-
-// Polls, because no notification of a commit reaches all kinds of processes. Each pause is an
-// eighth of the time so far, which bounds both the added latency and the number of checks.
-absl::Status AwaitCheckpoint(Store* store, std::string_view name, int64_t position,
-                             absl::Duration timeout) {
-  EVENTLOG_RETURN_IF_ERROR(CheckName("the name of the subscription", name));
-  EVENTLOG_ASSIGN_OR_RETURN(const StoreView view, store->View());
-  EVENTLOG_RETURN_IF_ERROR(view.CheckKept("the position to wait for", position));
-  Clock* const clock = Clock::System();  // the subscription's thread needs real time
-  for (const absl::Duration start = clock->Monotonic();;) {
-    const absl::Duration waited = clock->Monotonic() - start;
-    // A rebuild rewinds the checkpoint before it ends the request, so the order of the reads
-    // matters.
-    EVENTLOG_ASSIGN_OR_RETURN(const ViewReleases releases, ViewReleases::Load(store, name));
-    EVENTLOG_ASSIGN_OR_RETURN(const int64_t committed, CommittedCheckpoint(store, name));
-    const int64_t checkpoint = releases.AwaitsRebuild() ? kStartPosition : committed;
-    const bool is_trusted = !releases.AwaitsRebuild() && !AwaitsCheck(releases, view, committed);
-    if (checkpoint >= position && is_trusted) return absl::OkStatus();
-    if (releases.check.has_value()) EVENTLOG_RETURN_IF_ERROR(CheckViewIsValid(store, name));
-    EVENTLOG_RETURN_IF_ERROR(store->topic().EndOffset());  // fails if the store was deleted
-    if (waited >= timeout || internal::IsInterrupted()) {
-      const std::string message = fmt::format(
-          "subscription {} has not reached position {} of {}: {}", Quoted(name), position,
-          store->name(),
-          releases.AwaitsRebuild() ? "it is waiting for a process to rebuild it"
-          : checkpoint >= position ? "it is waiting for a process to check its view"
-          : checkpoint < 0 ? "it has committed nothing; check its name, and that it calls Commit"
-                           : fmt::format("its checkpoint is {}", checkpoint));
-      return internal::WithActualOffset(internal::MakeError(ErrorReason::kTimedOut, message),
-                                        checkpoint);
-    }
-    internal::UncancellableSleep(
-        std::min(std::clamp(waited / 8, kShortestPause, kLongestPause), timeout - waited));
-    // Without a background thread, a read-only log sees new commits only through this call.
-    if (store->log().options().open_mode == OpenMode::kReadOnly) {
-      EVENTLOG_RETURN_IF_ERROR(store->log().RunMaintenance());
-    }
-  }
 }
 
 absl::Status Subscriber::Start() {

@@ -13,9 +13,6 @@ namespace eventlog::inline v1::event_store_internal {
 
 // Returns the checkpoint that the group has committed, or kStartPosition.
 absl::StatusOr<int64_t> CommittedCheckpoint(Store* store, std::string_view name);
-// Implements EventStore::WaitFor.
-absl::Status AwaitCheckpoint(Store* store, std::string_view name, int64_t position,
-                             absl::Duration timeout);
 
 class Subscriber {
  public:

@@ -9,6 +9,7 @@
 #include "event_store/subscriber.h"
 #include "event_store/validation.h"
 #include "event_store/view_releases.h"
+#include "eventlog/internal/leadership.h"
 #include "eventlog/lineage.h"
 #include "fmt/format.h"
 
@@ -55,7 +56,8 @@ class ViewCoordinator::Planner {
         name_(definition.name),
         own_{definition.version, ViewQuery(definition.query), definition.can_reset},
         query_status_(CheckQuery(definition.query)),
-        has_notes_(store_->log().options().open_mode != OpenMode::kReadOnly) {}
+        has_notes_(!definition.is_local &&
+                   store_->log().options().open_mode != OpenMode::kReadOnly) {}
 
   absl::Status CheckName() const {
     return has_notes_ ? CheckNameIsFree(store_.get(), name_) : absl::OkStatus();
@@ -241,7 +243,9 @@ class ViewCoordinator::Planner {
     if (is_adopting_) return Adopt();
     const bool has_claim = !view.claim.owner.empty();
     const bool is_test = view.claim.owner.starts_with(kMemoryLineagePrefix);
-    const bool has_run = committed_ != kStartPosition;
+    // It may have run in the database of another replica.
+    const bool may_start_over = own_.can_reset && internal::IsReplicated(store_->log());
+    const bool has_run = committed_ != kStartPosition && !may_start_over;
     const bool is_lost = view.lacks_table ? has_run || (has_claim && !is_test)
                                           : has_run && !has_claim && !own_.can_reset;
     if (!is_lost || view.is_new) return std::nullopt;

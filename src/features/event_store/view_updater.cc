@@ -20,13 +20,18 @@ absl::Span<const EventView> CommitsBefore(absl::Span<const EventView> events, in
 
 }  // namespace
 
+bool HasGroup(Store& store, const ProjectionOptions& options) {
+  return !options.name.empty() && !options.local &&
+         store.log().options().open_mode != OpenMode::kReadOnly;
+}
+
 ViewUpdater::ViewUpdater(std::shared_ptr<Store> store, const ProjectionOptions& options,
                          ViewCoordinator* coordinator)
     : store_(std::move(store)),
       options_(options),
       coordinator_(coordinator),
       checkpoint_name_(fmt::format("{}/{}", store_->name(), options.name)),
-      has_group_(!options.name.empty() && store_->log().options().open_mode != OpenMode::kReadOnly),
+      has_group_(HasGroup(*store_, options)),
       subscriber_(store_, {.name = has_group_ ? options.name : "",
                            .query = options.query,
                            .max_poll_events = options.max_poll_events}) {}
@@ -49,6 +54,23 @@ absl::Status ViewUpdater::Start(int64_t unnamed) {
   return subscriber_.Seek(done_);
 }
 
+absl::StatusOr<int64_t> ViewUpdater::PeekCheckpoint() {
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t checkpoint, database_->Begin(checkpoint_name_));
+  database_->Rollback();
+  return checkpoint;
+}
+
+absl::Status ViewUpdater::MarkUnused() {
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t committed,
+                            CommittedCheckpoint(store_.get(), options_.name));
+  if (committed != kStartPosition || options_.reset != nullptr) return absl::OkStatus();
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t stored, database_->Begin(checkpoint_name_));
+  const bool is_unused = stored == kStartPosition;
+  absl::Status status = is_unused ? database_->Commit(checkpoint_name_, stored) : absl::OkStatus();
+  if (!is_unused || !status.ok()) database_->Rollback();
+  return status;
+}
+
 absl::Status ViewUpdater::Load() {
   applier_->Reset();
   WriteBatch batch;
@@ -61,6 +83,9 @@ absl::Status ViewUpdater::Load() {
     const absl::Status status = StorePlan(stored, &batch);
     if (!status.ok()) database_->Rollback();
     EVENTLOG_RETURN_IF_ERROR(status);
+    // An earlier run may have ended before its purge, and a reset deletes erased rows too.
+    EVENTLOG_ASSIGN_OR_RETURN(const StoreView view, store_->View());
+    if (view.last_erasure != kStartPosition) purger_.Purge();
   }
   done_ = stored_;
   const bool is_current = stored_ == committed && batch.size() == 0;
@@ -93,7 +118,8 @@ absl::Status ViewUpdater::StorePlan(int64_t checkpoint, WriteBatch* batch) {
 
 absl::Status ViewUpdater::Update(absl::Duration wait, Progress* progress) {
   if (subscriber_.checkpoint() != done_) EVENTLOG_RETURN_IF_ERROR(subscriber_.Seek(done_));
-  const absl::Status polled = subscriber_.Poll(wait, &page_);
+  const absl::Status polled = subscriber_.Poll(std::min(wait, purger_.UntilRetry()), &page_);
+  if (purger_.UntilRetry() == absl::ZeroDuration()) purger_.Purge();
   if (ReasonOf(polled) != ErrorReason::kWokenUp) EVENTLOG_RETURN_IF_ERROR(polled);
   std::optional<int64_t> end = subscriber_.checkpoint();
   if (coordinator_ != nullptr) {
@@ -157,6 +183,8 @@ absl::StatusOr<ViewUpdater::Attempt> ViewUpdater::Transact(Events events, int64_
     if (!status.ok() && blames_events) return Attempt{{.error = std::move(status)}};
     EVENTLOG_RETURN_IF_ERROR(status);
     stored_ = checkpoint;
+    const auto is_notice = [](const EventView& event) { return event.erasure().has_value(); };
+    if (std::ranges::any_of(events, is_notice)) purger_.Purge();
   }
   EVENTLOG_RETURN_IF_ERROR(Advance(checkpoint, &batch));
   applier_->Forget(checkpoint);
@@ -185,7 +213,12 @@ absl::Status ViewUpdater::Advance(int64_t checkpoint, WriteBatch* batch) {
 }
 
 absl::Status ViewUpdater::WriteUnlessEmpty(WriteBatch* batch) {
-  if (batch->size() > 0) EVENTLOG_RETURN_IF_ERROR(store_->log().Write(*batch));
+  if (batch->size() == 0) return absl::OkStatus();
+  if (options_.local) {
+    return internal::MakeError(ErrorReason::kReadOnly,
+                               "a local projection cannot write to the log through `batch`");
+  }
+  EVENTLOG_RETURN_IF_ERROR(store_->log().Write(*batch));
   batch->Clear();
   return absl::OkStatus();
 }

@@ -9,10 +9,14 @@
 
 #include "event_store/page_applier.h"
 #include "event_store/subscriber.h"
+#include "event_store/view_purger.h"
 #include "eventlog/internal/view_coordinator.h"
 #include "eventlog/projection.h"
 
 namespace eventlog::inline v1::event_store_internal {
+
+// Whether the log stores the projection's name and checkpoint.
+bool HasGroup(Store& store, const ProjectionOptions& options);
 
 // Not thread-safe, except for Wakeup.
 class ViewUpdater {
@@ -33,6 +37,13 @@ class ViewUpdater {
   absl::Status Start(int64_t unnamed);
   // Waits up to `wait` for the next page, and applies it in one transaction unless an event fails.
   absl::Status Update(absl::Duration wait, Progress* progress);
+  // The next two methods are for the standby of a replica, and do not need the name. Returns the
+  // checkpoint in the database.
+  absl::StatusOr<int64_t> PeekCheckpoint();
+  // If the view has never run, stores that in the database. Once another replica has filled its own
+  // database, this one would otherwise seem to have lost its checkpoint.
+  absl::Status MarkUnused();
+  const ViewPurger& purger() const { return purger_; }
   bool HoldsName() const { return subscriber_.HoldsName(); }
   void Wakeup() { subscriber_.Wakeup(); }
   int64_t checkpoint() const { return done_; }
@@ -61,9 +72,10 @@ class ViewUpdater {
   ViewDatabase* const database_ = options_.database.get();
   ViewCoordinator* const coordinator_;
   const std::string checkpoint_name_;  // in the database
-  const bool has_group_;               // a read-only log has none
+  const bool has_group_;
   Subscriber subscriber_;
   std::optional<PageApplier> applier_;
+  ViewPurger purger_{database_};
   EventPage page_;
   int64_t done_ = kStartPosition;
   int64_t stored_ = kStartPosition;  // the checkpoint in the database

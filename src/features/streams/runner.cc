@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/error.h"
+#include "eventlog/internal/lag.h"
 #include "streams/staging_topic.h"
 
 namespace eventlog::inline v1::streams_internal {
@@ -212,7 +213,8 @@ StreamsDescription Runner::Describe() {
       const auto from = committed.find({topic, task.partition});
       const int64_t position = from == committed.end() ? 0 : from->second;
       task.lag +=
-          std::max<int64_t>(ends.last_stable_offset - std::max(position, ends.log_start_offset), 0);
+          internal::LagBetween(log_, {topic, task.partition},
+                               std::max(position, ends.log_start_offset), ends.last_stable_offset);
     }
     // The staging topic does not name the task, and all tasks wait until its results are published.
     if (is_publishing) task.lag = std::max<int64_t>(task.lag, 1);

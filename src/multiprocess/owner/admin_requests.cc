@@ -11,7 +11,9 @@
 #include "client/partition_offsets.h"
 #include "engine/call.h"
 #include "engine/local_mutations.h"
+#include "engine/offsets/runner_health.h"
 #include "engine/topics/topic_state.h"
+#include "format/runner_notes.h"
 #include "multiprocess/protocol/request_traits.h"
 #include "partition/append_wait.h"
 
@@ -45,6 +47,7 @@ class AdminRequestVisitor {
   }
   absl::Status operator()(const DeleteTopic& request) {
     const EventQueue::Tap tap(&response_->events);
+    engine_->groups()->AwaitGuests();  // as in LocalMutations
     return engine_->topic_manager()->DeleteTopic(request.topic.name, request.topic.id);
   }
   absl::Status operator()(const DeleteRecords& request) {
@@ -74,6 +77,9 @@ class AdminRequestVisitor {
     return engine_->groups()->DeleteGroup(request.group, receipt_);
   }
   absl::Status operator()(const ChangeNotes& request) {
+    if (request.changes.empty() || request.changes.front().topic == kHealthNote) {
+      NoteHeartbeat(engine_, request.group);
+    }
     return engine_->groups()->ChangeNotes(request.group, request.changes);
   }
   absl::Status operator()(const DescribeGroup& request) {

@@ -71,6 +71,9 @@ int ReserveSpace(int fd, int64_t offset, int64_t bytes, bool* /*may_share_blocks
 
 void StartFileWriteback(int /*fd*/, int64_t /*dirty_from*/) {}  // macOS has no such call
 
+// macOS has no read that fails instead of waiting for the device.
+bool PrefetchFile(int /*fd*/, int64_t /*offset*/, int64_t /*bytes*/) { return false; }
+
 int DropFileCache(int fd) {
   struct stat status;
   if (fstat(fd, &status) != 0) return -1;

@@ -11,6 +11,7 @@
 #include <sys/resource.h>
 #include <sys/statfs.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -135,6 +136,17 @@ void StartFileWriteback(int fd, int64_t dirty_from) {
   } else {
     RetryOnEintr([=] { return sync_file_range(fd, dirty_from, 0, SYNC_FILE_RANGE_WRITE); });
   }
+}
+
+bool PrefetchFile(int fd, int64_t offset, int64_t bytes) {
+  char byte = 0;
+  const iovec probe = {&byte, 1};
+  const auto low = static_cast<uintptr_t>(offset);
+  const auto high = static_cast<uintptr_t>(offset >> 32);
+  // musl has no wrapper for this call before 1.2.5.
+  const bool is_missing =
+      syscall(SYS_preadv2, fd, &probe, 1, low, high, RWF_NOWAIT) < 0 && errno == EAGAIN;
+  return is_missing && posix_fadvise(fd, offset, bytes, POSIX_FADV_WILLNEED) == 0;
 }
 
 int DropFileCache(int fd) {

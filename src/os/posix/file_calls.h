@@ -26,6 +26,8 @@ void StartFileWriteback(int fd, int64_t dirty_from);
 // caches for the next call whether the file can share disk blocks with a copy.
 int ReserveSpace(int fd, int64_t offset, int64_t bytes, bool* may_share_blocks);
 int DropFileCache(int fd);
+// Implements File::Prefetch.
+bool PrefetchFile(int fd, int64_t offset, int64_t bytes);
 // Implements File::MapShared. Release the result with munmap(2). `path` is for error messages.
 absl::StatusOr<absl::Span<char>> MapFile(int fd, std::size_t bytes, const std::string& path);
 // Implements File::MapUnsafe. Release the result with munmap(2), unless it is null.

@@ -107,6 +107,10 @@ absl::StatusOr<int64_t> PosixFile::Size() {
   return status.st_size;
 }
 
+bool PosixFile::Prefetch(int64_t offset, int64_t bytes) {
+  return PrefetchFile(fd_.get(), offset, bytes);
+}
+
 void PosixFile::StartWriteback() {
   const int64_t dirty_from = dirty_from_.exchange(INT64_MAX, std::memory_order_relaxed);
   if (dirty_from != INT64_MAX) StartFileWriteback(fd_.get(), dirty_from);

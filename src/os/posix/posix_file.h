@@ -36,6 +36,7 @@ class PosixFile final : public File {
   absl::StatusOr<int64_t> Size() override;
   absl::Status DropCache() override;
   absl::StatusOr<absl::Span<char>> MapShared(int64_t bytes) override;
+  bool Prefetch(int64_t offset, int64_t bytes) override;
   std::shared_ptr<char> MapUnsafe(int64_t bytes, Access access) override;
 
  private:

@@ -7,11 +7,10 @@
 #include "base/error.h"
 #include "continuous_backup/chunks.h"
 #include "continuous_backup/lineage.h"
+#include "format/leader_epoch.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
-
-constexpr absl::Duration kDefaultKeep = absl::Hours(7 * 24);
 
 // The points that have the newest checkpoint and catalog. One that is lost or unknown is empty.
 struct MetadataPoints {
@@ -45,6 +44,14 @@ absl::StatusOr<MetadataPoints> ReadMetadataPoints(ObjectStore* store, const Poin
   return points;
 }
 
+// Whether a log that was restored from this log's history has taken over the store. A restore skips
+// a block of leader epochs, unlike the reopenings that separate a log from its older copy.
+bool IsReplaced(const PointHeader& last, const LogCut& cut) {
+  const int32_t epoch = cut.metadata.checkpoint.leader_epoch;
+  return last.generation > 1 && last.leader_epoch > epoch &&
+         last.leader_epoch >= NextBackupBlock(epoch);
+}
+
 absl::StatusOr<PointHeader> PrepareStartPoint(const ContinuousBackupOptions& options,
                                               const PointHeader& last, const CutSource& source) {
   ObjectStore* const store = options.store.get();
@@ -63,7 +70,8 @@ absl::StatusOr<PointHeader> PrepareStartPoint(const ContinuousBackupOptions& opt
   const absl::Status continues =
       CheckContinues(store->location(), last, stored.metadata(), source, cut);
   if (continues.ok()) return start;
-  if (!options.force) return continues;
+  if (!options.force)
+    return IsReplaced(last, cut) ? absl::AbortedError(continues.message()) : continues;
   BeginGeneration(&start);
   return start;
 }

@@ -14,6 +14,8 @@
 
 namespace eventlog::inline v1::internal {
 
+inline constexpr absl::Duration kDefaultKeep = absl::Hours(7 * 24);
+
 // Stores a start point. Fails like CheckSameLog, CheckContinues, PutStartPoint and FindCut.
 absl::StatusOr<PointHeader> TakeOverStore(
     const ContinuousBackupOptions& options,

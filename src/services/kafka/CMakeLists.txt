@@ -19,9 +19,11 @@ eventlog_component(kafka_server
     console/record_search.cc console/text_search.cc groups/classic_group.cc
     groups/consumer_groups.cc groups/groups.cc groups/member_store.cc groups/share_members.cc
     groups/share_offsets.cc groups/share_records.cc groups/share_sessions.cc http/events.cc
-    http/json.cc http/metrics.cc http/topic_requests.cc kafka_server.cc protocol/batch.cc
+    http/json.cc http/metrics.cc http/readiness.cc http/topic_requests.cc kafka_server.cc
+    protocol/batch.cc
     protocol/codecs.cc protocol/crc32c.cc protocol/error_code.cc protocol/wire.cc
-    request/brokers.cc request/exchange.cc request/refusal.cc request/request_json.cc
+    replica_router.cc request/brokers.cc request/cluster.cc
+    request/exchange.cc request/refusal.cc request/request_json.cc
     request/state_topic.cc request/topic_finder.cc request_handler.cc security/access.cc
     security/acls.cc security/digest.cc security/sasl.cc security/scram.cc security/users.cc
     service.cc topics/configs.cc topics/fetches.cc topics/known_configs.cc topics/log_size_limit.cc

@@ -53,9 +53,9 @@ RequestHandler::RequestHandler(std::shared_ptr<internal::Engine> engine, net::Lo
       topics_(engine_.get(), /*keeps_ids=*/make_hooks != nullptr),
       hooks_(make_hooks != nullptr ? make_hooks(this) : std::make_unique<TestHooks>()),
       metadata_(engine_.get(), &topics_, brokers, options),
-      placement_(engine_.get(), &topics_),
+      placement_(engine_.get(), &topics_, brokers),
       configs_(engine_.get(), &topics_, brokers, options),
-      admin_(engine_.get(), &topics_, hooks_.get(), options.num_partitions),
+      admin_(engine_.get(), &topics_, brokers, hooks_.get(), options.num_partitions),
       transactions_(engine_.get(), &producers_),
       size_limit_(engine_.get(), options.max_memory_bytes),
       records_(engine_.get(), &topics_, &producers_, &transactions_, &size_limit_),
@@ -74,6 +74,12 @@ RequestHandler::RequestHandler(std::shared_ptr<internal::Engine> engine, net::Lo
   // missing after a restart.
   ScheduleExpiry(absl::ZeroDuration());
   ScheduleProducerExpiry();
+  if (!brokers->Describe({}).is_replicated) return;
+  router_ = std::make_unique<ReplicaRouter>(
+      engine_.get(), loop, &topics_,
+      ReplicaRouter::Server{[this](Exchange exchange) { Handle(std::move(exchange)); },
+                            [this](Exchange exchange) { Serve(std::move(exchange)); },
+                            [this](bool leads) { ChangeRole(leads); }});
 }
 
 absl::Status RequestHandler::Secure(const KafkaSecurityOptions& options) {
@@ -85,6 +91,7 @@ absl::Status RequestHandler::Secure(const KafkaSecurityOptions& options) {
 }
 
 void RequestHandler::Clear() {
+  if (router_ != nullptr) router_->Stop();
   hooks_->Clear();
   produce_commits_.Clear();
   producer_expiry_.reset();
@@ -96,6 +103,13 @@ void RequestHandler::AbandonRequests() {
   fetches_.Clear();
   groups_.Clear();
   share_sessions_.Clear();
+}
+
+void RequestHandler::ChangeRole(bool leads) {
+  const internal::Call call(engine_.get());
+  if (!call.status().ok()) return;
+  EvictMembers();
+  if (leads) groups_.Restore();
 }
 
 template <typename Response>
@@ -303,6 +317,7 @@ void RequestHandler::Handle(Exchange exchange) {
   if (!is_served || (is_unauthenticated && !Sasl::IsAllowedBeforeLogin(exchange.api()))) {
     return exchange.Close();
   }
+  if (router_ != nullptr) return router_->Route(std::move(exchange));
   if (!hooks_->Intercept(&exchange)) Serve(std::move(exchange));
 }
 
@@ -583,6 +598,7 @@ void RequestHandler::FindCoordinator(Exchange exchange) {
   FindCoordinatorRequest request;
   if (!exchange.Read(&request)) return;
   FindCoordinatorResponse response;
+  const Cluster cluster = brokers_->Describe(exchange.peer());
   const int16_t version = exchange.version();
   const std::optional<std::string> unsupported = request.key_type == CoordinatorType::kTransaction
                                                      ? transactions_.WhyUnsupported()
@@ -596,8 +612,10 @@ void RequestHandler::FindCoordinator(Exchange exchange) {
               .error_code = TransactionCoordinator::kUnsupported,
               .error_message = unsupported};
     }
-    const Broker broker = brokers_->CoordinatorOf(key, exchange.peer());
-    return {key, broker.node_id, broker.host, broker.port};
+    const Broker* const broker =
+        cluster.Find(cluster.is_replicated ? cluster.controller : brokers_->CoordinatorOf(key));
+    if (broker == nullptr) return {.key = key, .error_code = ErrorCode::kCoordinatorNotAvailable};
+    return {key, broker->node_id, broker->host, broker->port};
   };
   for (const std::string& key : request.coordinator_keys)
     response.coordinators.push_back(find(key));

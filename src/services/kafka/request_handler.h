@@ -14,6 +14,7 @@
 #include "kafka/groups/share_sessions.h"
 #include "kafka/protocol/admin_messages.h"
 #include "kafka/protocol/cluster_messages.h"
+#include "kafka/replica_router.h"
 #include "kafka/request/brokers.h"
 #include "kafka/request/exchange.h"
 #include "kafka/request/test_hooks.h"
@@ -52,6 +53,8 @@ class RequestHandler {
   absl::Status Secure(const KafkaSecurityOptions& options);
   void Handle(Exchange exchange);
   const Acls* acls() const { return &acls_; }
+  // Null unless the log is replicated.
+  ReplicaRouter* router() { return router_.get(); }
   Groups* groups() { return &groups_; }
   LogSizeLimit* size_limit() { return &size_limit_; }
   // Verifies a password asynchronously, and calls `then` with the result.
@@ -61,6 +64,7 @@ class RequestHandler {
   void Disconnect(uint64_t connection) {
     share_sessions_.Disconnect(connection);
     hooks_->Disconnect(connection);
+    if (router_ != nullptr) router_->Disconnect(connection);
   }
   // Abandons all pending requests without a response.
   void Clear();
@@ -136,6 +140,8 @@ class RequestHandler {
   // Passes the request to its handler.
   void Dispatch(Exchange exchange);
   void AbandonRequests();
+  // Forgets the members of groups. A new leader continues with those that the log stores.
+  void ChangeRole(bool leads);
 
   const std::shared_ptr<internal::Engine> engine_;
   net::Loop* const loop_;
@@ -164,6 +170,7 @@ class RequestHandler {
   Access access_;
   Users users_;
   Sasl sasl_;
+  std::unique_ptr<ReplicaRouter> router_;
 };
 
 }  // namespace eventlog::inline v1::kafka

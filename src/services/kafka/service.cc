@@ -9,9 +9,11 @@
 #include "catalog/topic_config.h"
 #include "engine/call.h"
 #include "engine/offsets/group_offsets.h"
+#include "fmt/format.h"
 #include "kafka/http/events.h"
 #include "kafka/http/json.h"
 #include "kafka/http/metrics.h"
+#include "kafka/http/readiness.h"
 #include "net/address.h"
 
 namespace eventlog::inline v1::kafka {
@@ -64,6 +66,16 @@ absl::Status CheckServerOptions(const KafkaServerOptions& options) {
   return absl::OkStatus();
 }
 
+// No replica can follow a leader without an address, so its server is a single broker.
+const internal::Replicas* ReplicasToList(const internal::Engine& engine) {
+  const internal::Replicas* const replicas = engine.replicator().replicas();
+  if (replicas == nullptr) return nullptr;
+  const ReplicaSetDescription set = replicas->Describe();
+  const bool is_alone = set.replicas.size() == 1 && set.replicas[0].is_leader &&
+                        set.replicas[0].name == fmt::format("{:016x}", set.self);
+  return is_alone ? nullptr : replicas;
+}
+
 // Only the owner of a shared log can serve it. The caller must hold a Call.
 absl::Status BecomeOwner(internal::Engine* engine) {
   if (!engine->is_guest()) return absl::OkStatus();
@@ -82,6 +94,7 @@ Service::Service(std::shared_ptr<internal::Engine> engine, Mark mark,
     : engine_(std::move(engine)),
       mark_(std::move(mark)),
       num_partitions_(options.num_partitions),
+      brokers_(ReplicasToList(*engine_)),
       handler_(engine_, &loop_, std::move(records_ready), options, &brokers_, test.make_hooks) {}
 
 Service::~Service() {
@@ -125,7 +138,7 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
         new Service(std::move(engine), std::move(mark), options, test, std::move(records_ready)));
   }));
   EVENTLOG_RETURN_IF_ERROR(service->handler_.Secure(options.security));
-  service->handler_.groups()->Restore();
+  if (service->handler_.router() == nullptr) service->handler_.groups()->Restore();
   std::vector<net::HttpRoute> more_routes;
   if (test.make_routes) {
     EVENTLOG_ASSIGN_OR_RETURN(more_routes, test.make_routes(service.get()));
@@ -151,8 +164,20 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
       if (address.port != 0) ++address.port;
     }
   }
+  service->AnnounceToReplicas(addresses, MustLogIn(options.security));
   EVENTLOG_RETURN_IF_ERROR(service->loop_.Start());
   return service;
+}
+
+void Service::AnnounceToReplicas(const std::vector<net::Address>& addresses, bool has_logins) {
+  if (handler_.router() == nullptr) return;
+  std::vector<std::string> announced;
+  announced.reserve(addresses.size());
+  for (const net::Address& address : addresses) {
+    const std::string host = address.host == net::kLocalhost ? "127.0.0.1" : address.host;
+    announced.push_back(brokers_.AddressOf(announced.size(), host).ToString());
+  }
+  handler_.router()->Start(std::move(announced), has_logins);
 }
 
 absl::Status Service::Listen(const std::vector<net::Address>& addresses,
@@ -212,6 +237,7 @@ std::unique_ptr<net::HttpServer> Service::MakeHttp(const KafkaServerOptions& opt
   };
   add(WithLimit(
       EventRoutes(options.http_topics, engine_, num_partitions_, handler_.acls(), &loop_)));
+  add({ReadinessRoute(engine_, &loop_)});
   if (console_ != nullptr) add(console_->Routes());
   add(std::move(more));
   http.host_names = brokers_.advertised_hosts();

@@ -64,6 +64,8 @@ class Service {
   // Adds a broker that listens at these addresses, one for each listener.
   absl::Status Listen(const std::vector<net::Address>& addresses, net::FrameServerOptions sockets,
                       const net::FrameServer::Handler& handler);
+  // Does nothing unless the log is replicated.
+  void AnnounceToReplicas(const std::vector<net::Address>& addresses, bool has_logins);
   // Returns null unless the options enable the console or this is a test broker.
   std::unique_ptr<Console> MakeConsole(const KafkaServerOptions& options, bool is_for_tests);
   // Serves the server's own routes and `more` on the Kafka port.

@@ -28,22 +28,17 @@ CopyServer::Requests CopyServer::TakeRequests() {
   return std::exchange(copy_requests_, {});
 }
 
-// Returns the newest entry such that it and all earlier entries are applied to the log. With a
-// manual clock, returns nullopt while a Commit is in progress. All tasks then run on the caller's
-// thread, so this thread may be inside that Commit and hold the log's locks.
-std::optional<EntryId> CopyServer::NewestApplied() const {
-  MutexLock lock(&state_.mutex);
-  if (state_.turns != nullptr && !state_.applying.empty()) return std::nullopt;
-  const EntryId applied = !state_.takes_changes ? state_.applied
-                          : state_.applying.empty()
-                              ? state_.protocol->committed()
-                              : state_.protocol->chain().Before(*state_.applying.begin());
-  return std::min(applied, state_.protocol->committed());
-}
-
 CopySource::Newest CopyServer::NewestEntries() const {
   MutexLock lock(&state_.mutex);
   return {state_.protocol->chain().last(), state_.notes.applied};
+}
+
+void CopyServer::NoteServed(const EntryId& copy) {
+  MutexLock lock(&state_.mutex);
+  const absl::Duration now = state_.clock->Monotonic();
+  const absl::Duration lease = state_.options.replica_lag_time_max;
+  std::erase_if(state_.served_copies, [&](const auto& each) { return now - each.second > lease; });
+  state_.served_copies[copy] = now;
 }
 
 void CopyServer::ServeCopies() {
@@ -55,7 +50,7 @@ void CopyServer::ServeCopies() {
       next = std::move(copy_requests_.front());
       copy_requests_.pop_front();
     }
-    const std::optional<EntryId> applied = NewestApplied();
+    const std::optional<EntryId> applied = state_.NewestApplied();
     absl::StatusOr<CopyResponse> response = absl::UnavailableError(
         "the leader cannot serve a full copy of its log at the moment; retry");
     if (applied.has_value()) {
@@ -67,12 +62,13 @@ void CopyServer::ServeCopies() {
           })
           .IgnoreError();
     }
+    if (response.ok()) NoteServed(response->copy);
     next.second(response.ok() ? absl::StatusOr<std::string>(Encode(*response)) : response.status());
   }
 }
 
 void CopyServer::DiscardEntries() {
-  const std::optional<EntryId> applied = NewestApplied();
+  const std::optional<EntryId> applied = state_.NewestApplied();
   if (!applied.has_value()) return state_.discard_task.Schedule(kReplicaRetry);
   const absl::Status checkpointed =
       state_.UseLog([&] { return state_.engine->checkpointer()->Make(); });

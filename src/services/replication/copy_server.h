@@ -3,7 +3,6 @@
 #pragma once
 
 #include <deque>
-#include <optional>
 #include <utility>
 
 #include "replication/copy_source.h"
@@ -25,7 +24,7 @@ class CopyServer {
  private:
   void ServeCopies() EVENTLOG_LOCKS(state_.mutex);
   void DiscardEntries() EVENTLOG_LOCKS(state_.mutex);
-  std::optional<EntryId> NewestApplied() const EVENTLOG_LOCKS(state_.mutex);
+  void NoteServed(const EntryId& copy) EVENTLOG_LOCKS(state_.mutex);
   CopySource::Newest NewestEntries() const EVENTLOG_LOCKS(state_.mutex);
 
   NodeState& state_;

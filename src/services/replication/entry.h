@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <string>
 
+#include "base/bytes.h"
+
 namespace eventlog::inline v1::internal {
 
 // Identifies an entry. IDs are unique, and each entry has a greater ID than its predecessor. Two
@@ -17,6 +19,16 @@ struct EntryId {
   int64_t number = 0;  // consecutive within an epoch, starting at 0
   friend auto operator<=>(const EntryId&, const EntryId&) = default;
 };
+
+inline void AppendEntryId(std::string* bytes, const EntryId& name) {
+  AppendLe(bytes, name.epoch);
+  AppendLe(bytes, name.number);
+}
+
+inline EntryId ReadEntryId(ByteReader* reader) {
+  const auto epoch = reader->Read<int64_t>();
+  return {epoch, reader->Read<int64_t>()};
+}
 
 struct ReplicatedEntry {
   EntryId name = {};

@@ -71,12 +71,18 @@ void EntryChain::TruncateAfter(const EntryId& name) {
   }
 }
 
+void EntryChain::ForgetFirst() {
+  base_ = entries_.front().name;
+  bytes_ -= entries_.front().body.size();
+  entries_.pop_front();
+}
+
 void EntryChain::Forget(const EntryId& name, std::size_t max_bytes) {
-  while (entries_.size() > 1 && entries_.front().name <= name && bytes_ > max_bytes) {
-    base_ = entries_.front().name;
-    bytes_ -= entries_.front().body.size();
-    entries_.pop_front();
-  }
+  while (entries_.size() > 1 && entries_.front().name <= name && bytes_ > max_bytes) ForgetFirst();
+}
+
+void EntryChain::ForgetAll(const EntryId& name) {
+  while (!entries_.empty() && entries_.front().name <= name) ForgetFirst();
 }
 
 }  // namespace eventlog::inline v1::internal

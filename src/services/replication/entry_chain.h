@@ -45,8 +45,11 @@ class EntryChain {
   // Discards the oldest entries until the chain holds at most `max_bytes`. Never discards an entry
   // with an ID greater than `name`, or the last entry.
   void Forget(const EntryId& name, std::size_t max_bytes);
+  // Discards all entries up to the ID `name`, even the last one.
+  void ForgetAll(const EntryId& name);
 
  private:
+  void ForgetFirst();
   std::deque<ReplicatedEntry>::const_iterator FirstAbove(const EntryId& name) const;
 
   EntryId base_;

@@ -9,26 +9,37 @@
 #include "base/error.h"
 #include "engine/engine.h"
 #include "engine/log_options.h"
+#include "engine/maintenance/eraser.h"
 #include "engine/topics/replay.h"
 #include "engine/topics/topic_manager.h"
 #include "engine/topics/topic_state.h"
+#include "format/file_names.h"
 #include "format/preamble.h"
+#include "io/durable_file.h"
 #include "partition/append_wait.h"
+#include "partition/segment_maintenance.h"
+#include "segment/segment.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
 constexpr uint16_t kEntryVersion = 1;
-constexpr EntryId kAnyEntry = {INT64_MAX, INT64_MAX};
 
-void AppendName(std::string* bytes, const EntryId& name) {
-  AppendLe(bytes, name.epoch);
-  AppendLe(bytes, name.number);
-}
-
-EntryId TakeName(ByteReader* reader) {
-  const auto epoch = reader->Read<int64_t>();
-  return {epoch, reader->Read<int64_t>()};
+// Recovery forgets a deleted segment whose file it cannot remove.
+absl::Status RemoveStraySegments(FileSystem* files, const Partition& partition) {
+  const auto segments = partition.segments();
+  const int64_t first =
+      segments.empty() ? partition.log_start_offset() : segments.front()->base_offset();
+  const std::string& directory = partition.name().directory;
+  const auto names = files->List(directory);
+  if (!names.ok()) return absl::IsNotFound(names.status()) ? absl::OkStatus() : names.status();
+  const ListedSegments listed = FindSegments(*names);
+  for (const SegmentName& segment : listed.names) {
+    if (segment.base_offset >= first) break;
+    EVENTLOG_RETURN_IF_ERROR(RemoveIfExists(files, SegmentPath(directory, segment)));
+    EVENTLOG_RETURN_IF_ERROR(files->SyncDirectory(directory));
+  }
+  return absl::OkStatus();
 }
 
 // Format of a stored entry: a u16 version; three entry IDs (the preceding entry, this entry, and an
@@ -37,26 +48,9 @@ std::string EncodeEntry(const JournalWrite& write, const EntryId& committed) {
   std::string bytes;
   bytes.reserve(write.entry.body.size() + 50);
   AppendLe(&bytes, kEntryVersion);
-  for (const EntryId& name : {write.after, write.entry.name, committed}) AppendName(&bytes, name);
+  for (const EntryId& name : {write.after, write.entry.name, committed})
+    AppendEntryId(&bytes, name);
   bytes.append(write.entry.body);
-  return bytes;
-}
-
-// Format of the stored ReplicaNotes: a u16 version, the lineage (`log`, `parent`, `parent_end`),
-// `base`, `applied`, `copies` as one byte, `copied`, `topics`, and `follows` as one byte. Notes
-// that an older release wrote may end before any of the last four fields.
-std::string EncodeNotes(const ReplicaNotes& notes) {
-  std::string bytes;
-  AppendLe(&bytes, kEntryVersion);
-  bytes.append(notes.lineage.log.view());
-  bytes.append(notes.lineage.parent.view());
-  for (const EntryId& name : {notes.lineage.parent_end, notes.base, notes.applied}) {
-    AppendName(&bytes, name);
-  }
-  bytes.push_back(notes.copies ? '\1' : '\0');
-  AppendName(&bytes, notes.copied);
-  AppendName(&bytes, notes.topics);
-  bytes.push_back(notes.follows ? '\1' : '\0');
   return bytes;
 }
 
@@ -66,31 +60,18 @@ struct Written {
   int64_t offset = 0;
 };
 
-// Base class for the objects to which Replay passes the records of the store.
-class Records {
- public:
-  int64_t upto() const { return upto_; }
-  void SkipTo(int64_t upto) { upto_ = std::max(upto_, upto); }
-
- protected:
-  absl::Status Open(std::optional<std::string_view> value, int64_t offset, ByteReader* reader) {
-    upto_ = offset + 1;
-    *reader = ByteReader(value.value_or(""));
-    return ReadVersion(reader, "replica", kEntryVersion);
-  }
-
- private:
-  int64_t upto_ = 0;
-};
-
-struct WrittenEntries : Records {
+// Collects the entries during Replay.
+struct WrittenEntries {
+  int64_t upto() const { return next; }
+  void SkipTo(int64_t offset) { next = std::max(next, offset); }
   absl::Status ApplyRecord(std::string_view /*key*/, std::optional<std::string_view> value,
                            int64_t offset) {
-    ByteReader reader("");
-    EVENTLOG_RETURN_IF_ERROR(Open(value, offset, &reader));
+    next = offset + 1;
+    ByteReader reader(value.value_or(""));
+    EVENTLOG_RETURN_IF_ERROR(ReadVersion(&reader, "replica", kEntryVersion));
     Written& entry = all.emplace_back();
     for (EntryId* name : {&entry.write.after, &entry.write.entry.name, &entry.committed}) {
-      *name = TakeName(&reader);
+      *name = ReadEntryId(&reader);
     }
     if (!reader.ok())
       return Corrupt("replicated entry", "the stored record is shorter than an entry header");
@@ -101,30 +82,9 @@ struct WrittenEntries : Records {
     entry.offset = offset;
     return absl::OkStatus();
   }
-  std::vector<Written> all;
-};
 
-struct WrittenNotes : Records {
-  absl::Status ApplyRecord(std::string_view /*key*/, std::optional<std::string_view> value,
-                           int64_t offset) {
-    ByteReader reader("");
-    EVENTLOG_RETURN_IF_ERROR(Open(value, offset, &reader));
-    for (Uuid* id : {&last.lineage.log, &last.lineage.parent}) {
-      const std::string_view uuid = reader.ReadBytes(id->bytes.size());
-      std::copy(uuid.begin(), uuid.end(), id->bytes.begin());
-    }
-    for (EntryId* name : {&last.lineage.parent_end, &last.base, &last.applied}) {
-      *name = TakeName(&reader);
-    }
-    last.copies = reader.remaining() > 0 && reader.Read<uint8_t>() != 0;
-    last.copied = reader.remaining() > 0 ? TakeName(&reader) : kAnyEntry;
-    if (!last.copies && last.copied == kAnyEntry) last.copied = EntryId();
-    last.topics = reader.remaining() > 0 ? TakeName(&reader) : EntryId();
-    last.follows = reader.remaining() > 0 && reader.Read<uint8_t>() != 0;
-    return reader.ok() ? absl::OkStatus()
-                       : Corrupt("replica metadata", "the stored record is truncated");
-  }
-  ReplicaNotes last;
+  int64_t next = 0;
+  std::vector<Written> all;
 };
 
 }  // namespace
@@ -151,10 +111,12 @@ absl::Status EntryStore::Load(Contents* contents) {
   first_write_ = entries_->high_watermark();
   WrittenEntries written;
   EVENTLOG_RETURN_IF_ERROR(Replay(entries_.get(), first_write_, &written));
-  WrittenNotes notes;
+  NewestValues notes = {.end = notes_->high_watermark() - 1};
   EVENTLOG_RETURN_IF_ERROR(Replay(notes_.get(), notes_->high_watermark(), &notes));
-  contents->notes = notes.last;
-  EntryId wanted = notes.last.base;
+  if (!notes.values.empty()) {
+    EVENTLOG_ASSIGN_OR_RETURN(contents->notes, DecodeNotes(notes.values.begin()->second));
+  }
+  EntryId wanted = contents->notes.base;
   if (!written.all.empty()) wanted = std::max(wanted, written.all.back().write.entry.name);
   std::vector<Written*> found;
   for (auto entry = written.all.rbegin(); entry != written.all.rend(); ++entry) {
@@ -222,14 +184,27 @@ absl::Status EntryStore::Reset(const ReplicaNotes& notes) {
 
 int64_t EntryStore::Forget(const EntryId& base) {
   const auto kept = offsets_.upper_bound(base);
-  if (kept == offsets_.begin() || kept == offsets_.end()) return 0;
-  const int64_t offset = kept->second;
+  if (kept == offsets_.begin()) return 0;
+  const int64_t offset = kept == offsets_.end() ? std::prev(kept)->second + 1 : kept->second;
   offsets_.erase(offsets_.begin(), kept);
   return offset;
 }
 
 absl::Status EntryStore::DeleteBelow(int64_t offset) {
   return engine_->retention()->DeleteRecords(entries_, offset);
+}
+
+absl::Status EntryStore::Roll() {
+  return engine_->storage().WithReserve([this] { return entries_->maintenance().BeginSegment(); });
+}
+
+absl::Status EntryStore::EraseLeftovers() {
+  if (notes_->segments().size() > 1) {  // each erasure adds notes
+    EVENTLOG_RETURN_IF_ERROR(
+        engine_->retention()->DeleteRecords(notes_, notes_->high_watermark() - 1));
+  }
+  EVENTLOG_RETURN_IF_ERROR(RemoveStraySegments(engine_->options().file_system, *entries_));
+  return engine_->eraser()->Erase();
 }
 
 }  // namespace eventlog::inline v1::internal

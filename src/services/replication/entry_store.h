@@ -12,29 +12,13 @@
 #include "absl/status/statusor.h"
 #include "eventlog/options.h"
 #include "replication/entry_chain.h"
+#include "replication/replica_notes.h"
 #include "replication/replica_protocol.h"
 
 namespace eventlog::inline v1::internal {
 
 class Engine;
 class Partition;
-
-// Persistent state of a replica other than its entries.
-struct ReplicaNotes {
-  Lineage lineage = {};
-  EntryId base = {};  // After a full copy of the log, the ID that precedes the first stored entry.
-  EntryId applied = {};  // entries up to this one are durably applied and never reapplied
-  EntryId topics = {};   // like `applied`, but only for entries that change topics
-  bool copies = false;   // a full copy of the log is in progress
-  bool follows = false;  // true if it has followed a leader since it last was the leader
-  // During a full copy: the newest entry whose change the copied data may contain. Afterwards:
-  // the newest entry whose deletions it may contain.
-  EntryId copied = {};
-
-  // Whether the log, with the entries up to `last`, is in a state that the leader never had.
-  bool IsIncomplete(const EntryId& last) const { return copies || last < copied; }
-  friend bool operator==(const ReplicaNotes&, const ReplicaNotes&) = default;
-};
 
 // Write, Reset and Forget must not be called concurrently. The other methods are thread-safe.
 class EntryStore {
@@ -68,10 +52,15 @@ class EntryStore {
   // Durably stores `notes`, and then deletes all entries. Blocks on disk I/O.
   absl::Status Reset(const ReplicaNotes& notes);
   // Removes the entries up to `base` from the in-memory index. Returns the record offset to pass to
-  // DeleteBelow, which deletes them from disk. Does not block.
+  // DeleteBelow, which deletes them from disk. If no entry remains, the notes must have that base
+  // first. Does not block.
   int64_t Forget(const EntryId& base);
   // Deletes the stored entries below `offset`. Blocks.
   absl::Status DeleteBelow(int64_t offset);
+  // Starts a new segment. Once the durable entries from before this call are deleted,
+  // EraseLeftovers removes their bytes from all files. Both block.
+  absl::Status Roll();
+  absl::Status EraseLeftovers();
 
  private:
   explicit EntryStore(std::shared_ptr<Engine> engine) : engine_(std::move(engine)) {}

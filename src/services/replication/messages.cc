@@ -14,15 +14,20 @@ namespace {
 
 // Message format: version u16, kind u8, the fields, and a checksum of all preceding bytes.
 // Replicas with different kProtocol cannot replicate. Raise it in every release that changes a
-// message. The leadership record is stored data, and so has a version of its own.
+// message. The leadership record is stored data, and so has a version of its own. Version 1
+// ends before the roster.
 constexpr uint16_t kProtocol = 2;
-constexpr uint16_t kLeadershipVersion = 1;
+constexpr uint16_t kLeadershipVersion = 2;
 enum class Kind : uint8_t {
   kLeadership = 1,
   kPull = 2,
   kPullResponse = 3,
   kCopyRequest = 4,
-  kCopyResponse = 5
+  kCopyResponse = 5,
+  kHello = 6,
+  kCommand = 7,
+  kForwarded = 8,
+  kResult = 9
 };
 constexpr std::string_view kWhat = "replication message";
 
@@ -38,10 +43,7 @@ class Writer {
   void Number(T value) {
     AppendLe(&bytes_, value);
   }
-  void Name(const EntryId& name) {
-    Number(name.epoch);
-    Number(name.number);
-  }
+  void Name(const EntryId& name) { AppendEntryId(&bytes_, name); }
   void Text(std::string_view text) { AppendString(&bytes_, text); }
   void Id(const Uuid& id) { bytes_.append(id.view()); }
   void Write(const Lineage& lineage) {
@@ -49,6 +51,7 @@ class Writer {
     Id(lineage.parent);
     Name(lineage.parent_end);
   }
+  void Write(const Roster& roster) { AppendRoster(&bytes_, roster); }
   std::string Finish() {
     Number(Hash64(bytes_));
     return std::move(bytes_);
@@ -57,11 +60,6 @@ class Writer {
  private:
   std::string bytes_;
 };
-
-EntryId ReadName(ByteReader* reader) {
-  const auto epoch = reader->Read<int64_t>();
-  return {epoch, reader->Read<int64_t>()};
-}
 
 Uuid ReadId(ByteReader* reader) {
   Uuid id;
@@ -73,7 +71,7 @@ Uuid ReadId(ByteReader* reader) {
 Lineage ReadLineage(ByteReader* reader) {
   const Uuid log = ReadId(reader);
   const Uuid parent = ReadId(reader);
-  return {log, parent, ReadName(reader)};
+  return {log, parent, ReadEntryId(reader)};
 }
 
 bool IsName(const EntryId& name) { return name.epoch >= 0 && name.number >= 0; }
@@ -124,6 +122,29 @@ absl::Status Close(const ByteReader& reader, bool is_possible) {
   return is_possible ? absl::OkStatus() : Corrupt(kWhat, "a field has an invalid value");
 }
 
+absl::StatusOr<OperatorCommand> DecodeCommand(std::string_view bytes) {
+  ByteReader reader(bytes);
+  EVENTLOG_RETURN_IF_ERROR(Open(bytes, Kind::kCommand, &reader));
+  OperatorCommand command;
+  command.kind = static_cast<OperatorCommand::Kind>(reader.Read<uint8_t>());
+  command.count = reader.Read<int32_t>();
+  command.name = reader.ReadString();
+  EVENTLOG_RETURN_IF_ERROR(Close(reader, command.kind <= OperatorCommand::Kind::kForceLeadership));
+  return command;
+}
+
+absl::StatusOr<ForwardedRequest> DecodeForwarded(std::string_view bytes) {
+  ByteReader reader(bytes);
+  EVENTLOG_RETURN_IF_ERROR(Open(bytes, Kind::kForwarded, &reader));
+  ForwardedRequest request;
+  request.listener = reader.Read<uint32_t>();
+  for (std::string* text : {&request.host, &request.user, &request.frame}) {
+    *text = reader.ReadString();
+  }
+  EVENTLOG_RETURN_IF_ERROR(Close(reader, /*is_possible=*/true));
+  return request;
+}
+
 }  // namespace
 
 std::string Encode(const Leadership& leadership) {
@@ -134,6 +155,7 @@ std::string Encode(const Leadership& leadership) {
   for (const ReplicaId member : leadership.members) writer.Number(member);
   writer.Write(leadership.lineage);
   writer.Text(leadership.address);
+  writer.Write(leadership.roster);
   return writer.Finish();
 }
 
@@ -148,6 +170,7 @@ std::string Encode(const Pull& pull) {
   writer.Number(pull.part_bytes);
   writer.Id(pull.log);
   writer.Number(static_cast<uint8_t>(pull.leaves));
+  writer.Number(static_cast<uint8_t>(pull.may_lead));
   return writer.Finish();
 }
 
@@ -165,6 +188,7 @@ std::string Encode(const PullResponse& response) {
   writer.Number(response.part_left);
   writer.Number(static_cast<uint8_t>(response.verdict));
   writer.Write(response.lineage);
+  writer.Number(static_cast<uint8_t>(response.are_all_in_sync));
   return writer.Finish();
 }
 
@@ -188,11 +212,108 @@ std::string Encode(const CopyResponse& response) {
   return writer.Finish();
 }
 
+std::string Encode(const Hello& hello) {
+  Writer writer(Kind::kHello);
+  writer.Number(hello.replica);
+  writer.Write(hello.lineage);
+  writer.Text(hello.address);
+  writer.Number(static_cast<uint32_t>(hello.kafka_addresses.size()));
+  for (const std::string& address : hello.kafka_addresses) writer.Text(address);
+  writer.Name(hello.last);
+  writer.Name(hello.committed);
+  writer.Number(hello.erased);
+  writer.Number(hello.erasure_failed);
+  writer.Text(hello.error);
+  writer.Number(static_cast<uint8_t>(hello.takes_changes));
+  writer.Text(hello.record.has_value() ? Encode(*hello.record) : "");
+  writer.Number(static_cast<uint32_t>(hello.lags.size()));
+  for (const Hello::Lag& lag : hello.lags) {
+    writer.Number(lag.replica);
+    writer.Number(lag.ms);
+  }
+  return writer.Finish();
+}
+
+std::string Encode(const OperatorCommand& command) {
+  Writer writer(Kind::kCommand);
+  writer.Number(static_cast<uint8_t>(command.kind));
+  writer.Number(command.count);
+  writer.Text(command.name);
+  return writer.Finish();
+}
+
+std::string Encode(const ForwardedRequest& request) {
+  Writer writer(Kind::kForwarded, request.frame.size());
+  writer.Number(request.listener);
+  for (const std::string* text : {&request.host, &request.user, &request.frame}) writer.Text(*text);
+  return writer.Finish();
+}
+
+std::string Encode(const RequestResult& result) {
+  Writer writer(Kind::kResult, result.bytes.size());
+  writer.Number(static_cast<uint8_t>(result.code));
+  writer.Text(result.bytes);
+  writer.Text(result.leader);
+  return writer.Finish();
+}
+
+absl::StatusOr<ReplicaRequest> DecodeRequest(std::string_view bytes) {
+  switch (bytes.size() > sizeof(kProtocol) ? static_cast<Kind>(bytes[sizeof(kProtocol)]) : Kind()) {
+    case Kind::kCopyRequest:
+      return DecodeCopyRequest(bytes);
+    case Kind::kHello:
+      return DecodeHello(bytes);
+    case Kind::kCommand:
+      return DecodeCommand(bytes);
+    case Kind::kForwarded:
+      return DecodeForwarded(bytes);
+    default:
+      return DecodePull(bytes);
+  }
+}
+
+absl::StatusOr<Hello> DecodeHello(std::string_view bytes) {
+  ByteReader reader(bytes);
+  EVENTLOG_RETURN_IF_ERROR(Open(bytes, Kind::kHello, &reader));
+  Hello hello;
+  hello.replica = reader.Read<ReplicaId>();
+  hello.lineage = ReadLineage(&reader);
+  hello.address = reader.ReadString();
+  hello.kafka_addresses.resize(ReadCount(&reader, sizeof(uint32_t)));
+  for (std::string& address : hello.kafka_addresses) address = reader.ReadString();
+  hello.last = ReadEntryId(&reader);
+  hello.committed = ReadEntryId(&reader);
+  hello.erased = reader.Read<int64_t>();
+  hello.erasure_failed = reader.Read<int64_t>();
+  hello.error = reader.ReadString();
+  const auto takes_changes = reader.Read<uint8_t>();
+  hello.takes_changes = takes_changes == 1;
+  if (const std::string_view record = reader.ReadString(); !record.empty()) {
+    EVENTLOG_ASSIGN_OR_RETURN(hello.record, DecodeLeadership(record));
+  }
+  hello.lags.resize(ReadCount(&reader, sizeof(Hello::Lag)));
+  for (Hello::Lag& lag : hello.lags) lag = {reader.Read<ReplicaId>(), reader.Read<int64_t>()};
+  EVENTLOG_RETURN_IF_ERROR(
+      Close(reader, IsName(hello.last) && IsName(hello.committed) && takes_changes <= 1));
+  return hello;
+}
+
+absl::StatusOr<RequestResult> DecodeRequestResult(std::string_view bytes) {
+  ByteReader reader(bytes);
+  EVENTLOG_RETURN_IF_ERROR(Open(bytes, Kind::kResult, &reader));
+  RequestResult result;
+  result.code = static_cast<absl::StatusCode>(reader.Read<uint8_t>());
+  result.bytes = reader.ReadString();
+  result.leader = reader.ReadString();
+  EVENTLOG_RETURN_IF_ERROR(Close(reader, result.code <= absl::StatusCode::kUnauthenticated));
+  return result;
+}
+
 absl::StatusOr<CopyRequest> DecodeCopyRequest(std::string_view bytes) {
   ByteReader reader(bytes);
   EVENTLOG_RETURN_IF_ERROR(Open(bytes, Kind::kCopyRequest, &reader));
   CopyRequest request;
-  request.copy = ReadName(&reader);
+  request.copy = ReadEntryId(&reader);
   request.topic_id = reader.Read<int32_t>();
   request.partition = reader.Read<int32_t>();
   request.offset = reader.Read<int64_t>();
@@ -205,8 +326,8 @@ absl::StatusOr<CopyResponse> DecodeCopyResponse(std::string_view bytes) {
   ByteReader reader(bytes);
   EVENTLOG_RETURN_IF_ERROR(Open(bytes, Kind::kCopyResponse, &reader));
   CopyResponse response;
-  response.copy = ReadName(&reader);
-  response.upto = ReadName(&reader);
+  response.copy = ReadEntryId(&reader);
+  response.upto = ReadEntryId(&reader);
   response.size = reader.Read<uint64_t>();
   response.bytes = reader.ReadString();
   response.deleted_below = reader.Read<int64_t>();
@@ -227,8 +348,10 @@ absl::StatusOr<Leadership> DecodeLeadership(std::string_view bytes) {
   leadership.lineage = ReadLineage(&reader);
   leadership.address = reader.ReadString();
   const auto& members = leadership.members;
+  const bool has_valid_roster =
+      LoadLe<uint16_t>(bytes.data()) == 1 || ReadRoster(&reader, &leadership.roster);
   const bool is_possible =
-      leadership.epoch >= 0 &&
+      leadership.epoch >= 0 && has_valid_roster &&
       std::adjacent_find(members.begin(), members.end(), std::greater_equal<>()) == members.end();
   EVENTLOG_RETURN_IF_ERROR(Close(reader, is_possible));
   return leadership;
@@ -239,17 +362,19 @@ absl::StatusOr<Pull> DecodePull(std::string_view bytes) {
   EVENTLOG_RETURN_IF_ERROR(Open(bytes, Kind::kPull, &reader));
   Pull pull;
   pull.replica = reader.Read<ReplicaId>();
-  pull.synced = ReadName(&reader);
-  pull.committed = ReadName(&reader);
+  pull.synced = ReadEntryId(&reader);
+  pull.committed = ReadEntryId(&reader);
   pull.ends.resize(ReadCount(&reader, sizeof(EntryId)));
-  for (EntryId& end : pull.ends) end = ReadName(&reader);
-  pull.part = ReadName(&reader);
+  for (EntryId& end : pull.ends) end = ReadEntryId(&reader);
+  pull.part = ReadEntryId(&reader);
   pull.part_bytes = reader.Read<uint64_t>();
   pull.log = ReadId(&reader);
   const auto leaves = reader.Read<uint8_t>();
   pull.leaves = leaves == 1;
+  const auto may_lead = reader.Read<uint8_t>();
+  pull.may_lead = may_lead == 1;
   const bool is_possible = IsName(pull.synced) && IsName(pull.committed) && Rise(pull.ends) &&
-                           IsName(pull.part) && leaves <= 1;
+                           IsName(pull.part) && leaves <= 1 && may_lead <= 1;
   EVENTLOG_RETURN_IF_ERROR(Close(reader, is_possible));
   return pull;
 }
@@ -260,12 +385,12 @@ absl::StatusOr<PullResponse> DecodePullResponse(std::string_view bytes) {
   EVENTLOG_RETURN_IF_ERROR(Open(bytes, Kind::kPullResponse, &reader));
   PullResponse response;
   response.epoch = reader.Read<int64_t>();
-  response.committed = ReadName(&reader);
-  response.after = ReadName(&reader);
+  response.committed = ReadEntryId(&reader);
+  response.after = ReadEntryId(&reader);
   std::vector<EntryId> names = {response.after};
   response.entries.resize(ReadCount(&reader, kMinEntryBytes));
   for (ReplicatedEntry& entry : response.entries) {
-    entry.name = ReadName(&reader);
+    entry.name = ReadEntryId(&reader);
     entry.body = reader.ReadString();
     names.push_back(entry.name);
   }
@@ -274,13 +399,15 @@ absl::StatusOr<PullResponse> DecodePullResponse(std::string_view bytes) {
   const auto verdict = reader.Read<uint8_t>();
   response.verdict = static_cast<Verdict>(verdict);
   response.lineage = ReadLineage(&reader);
+  const auto are_all_in_sync = reader.Read<uint8_t>();
+  response.are_all_in_sync = are_all_in_sync == 1;
   constexpr uint64_t kMaxEntryBytes = 1 << 30;
   const bool is_part = response.part_begin > 0 || response.part_left > 0;
   const bool is_possible =
       Rise(names) && IsName(response.committed) && names.back().epoch <= response.epoch &&
       verdict <= static_cast<uint8_t>(Verdict::kOtherLog) &&
       (!is_part || response.entries.size() == 1) && response.part_begin <= kMaxEntryBytes &&
-      response.part_left <= kMaxEntryBytes;
+      response.part_left <= kMaxEntryBytes && are_all_in_sync <= 1;
   EVENTLOG_RETURN_IF_ERROR(Close(reader, is_possible));
   return response;
 }

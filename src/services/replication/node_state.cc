@@ -15,19 +15,48 @@ absl::Status NodeState::UseLog(absl::FunctionRef<absl::Status()> use) {
   return used;
 }
 
-void NodeState::Wait(absl::Duration deadline, const std::function<bool()>& done) {
+bool NodeState::Wait(absl::Duration deadline, const std::function<bool()>& done) {
   if (turns != nullptr) {
-    return turns->RunUntil(deadline, [&] {
+    const auto is_done = [&] {
       MutexLock lock(&mutex);
       return done();
-    });
+    };
+    turns->RunUntil(deadline, is_done);
+    return is_done();
   }
   MutexLock lock(&mutex);
   while (!done()) {
     const absl::Duration left = deadline - clock->Monotonic();
-    if (left <= absl::ZeroDuration()) return;
+    if (left <= absl::ZeroDuration()) return false;
     changed.WaitFor(&mutex, left);
   }
+  return true;
+}
+
+void NodeState::WriteNotes() {
+  if (const absl::Status written = store->WriteNotes(notes); !written.ok()) FailStore(written);
+}
+
+void NodeState::SetRoster(const Roster& roster) {
+  if (roster.IsRemoved(protocol->id())) {
+    return Fail(MakeError(ErrorReason::kWrongLog,
+                          log_options.directory +
+                              ": this replica was removed from its set, or replaced by another one "
+                              "at its address. To add it again, remove its directory"));
+  }
+  if (roster.members.empty() || roster == notes.roster) return;
+  notes.roster = roster;
+  WriteNotes();
+  Announce();
+}
+
+std::optional<EntryId> NodeState::NewestApplied() const {
+  MutexLock lock(&mutex);
+  if (turns != nullptr && !applying.empty()) return std::nullopt;
+  const EntryId newest = !takes_changes     ? applied
+                         : applying.empty() ? protocol->committed()
+                                            : protocol->chain().Before(*applying.begin());
+  return std::min(newest, protocol->committed());
 }
 
 // Durably stores the lineage, which identifies the replicated log. Call it before writing any
@@ -36,13 +65,13 @@ void NodeState::SetLineage(const Lineage& lineage, bool follows) {
   if (notes.lineage == lineage && notes.follows == follows) return;
   notes.lineage = lineage;
   notes.follows = follows;
-  if (const absl::Status written = store->WriteNotes(notes); !written.ok()) FailStore(written);
+  WriteNotes();
 }
 
 void NodeState::NoteApplied(const EntryId& name, Repetition repetition) {
   if (repetition == Repetition::kHarmless) return;
   (repetition == Repetition::kOldQueues ? notes.applied : notes.topics) = name;
-  if (const absl::Status written = store->WriteNotes(notes); !written.ok()) FailStore(written);
+  WriteNotes();
 }
 
 void NodeState::WriteEntries() {
@@ -78,14 +107,18 @@ void NodeState::Fail(const absl::Status& why) {
 void NodeState::Resign() {
   // Forget this replica's own address as the leader's. The next leadership record sets it
   // again.
-  if (protocol->is_leader()) leader.clear();
+  if (protocol->is_leader()) {
+    leader.clear();
+    are_all_in_sync = false;
+  }
   protocol->Resign();
   takes_changes = false;
 }
 
 const absl::Status& NodeState::LastError() const {
   if (!apply_error.ok()) return apply_error;
-  return coordinator_error.ok() && !takes_changes ? leader_error : coordinator_error;
+  if (!coordinator_error.ok()) return coordinator_error;
+  return protocol->is_leader() || leader_error.ok() ? erasure_error : leader_error;
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "backup/replica_state.h"
 #include "base/error.h"
 #include "base/must_leak.h"
 #include "base/no_cancellation.h"
@@ -9,7 +10,7 @@
 #include "client/handle_access.h"
 #include "engine/engine.h"
 #include "engine/log_options.h"
-#include "eventlog/testing/memory_file_system.h"
+#include "engine/transactions/transaction_expiry.h"
 #include "replication/replica_node.h"
 
 namespace eventlog::inline v1 {
@@ -38,12 +39,35 @@ absl::Status CheckOptions(const ReplicaOptions& options) {
       options.advertised_address.empty() ? options.address : options.advertised_address);
 }
 
+// A replicated log cannot store the markers that would end them later.
+absl::Status AbortTransactions(LogOptions options) {
+  EVENTLOG_ASSIGN_OR_RETURN(Log log, Log::Open(std::move(options)));
+  EVENTLOG_RETURN_IF_ERROR(internal::HandleAccess::State(log)->transaction_expiry()->EndAll());
+  return log.Close();
+}
+
 }  // namespace
 
 struct Replica::State {
   internal::ForkGuard fork_guard;
   std::shared_ptr<internal::ReplicaNode> node;
   Log log;
+
+  absl::Status OpenLog(const LogOptions& log_options, const ReplicaOptions& options) {
+    node = std::make_shared<internal::ReplicaNode>(log_options, options);
+    auto engine = std::make_shared<internal::Engine>(node->log_options(), node);
+    const absl::Status opened = engine->Open();
+    engine->notifier()->Dispatch();
+    if (opened.ok()) log = internal::HandleAccess::Make<Log>(engine);
+    return opened;
+  }
+  internal::Engine* engine() const { return internal::HandleAccess::State(log).get(); }
+
+  static absl::Status Run(State* state, internal::OperatorCommand command) {
+    EVENTLOG_RETURN_IF_ERROR(Check(state));
+    const internal::NoCancellation no_cancellation;
+    return state->node->Run(std::move(command));
+  }
 
   // Fails with kClosed or kForked if `node` must not be used.
   static absl::Status Check(State* state) {
@@ -54,6 +78,7 @@ struct Replica::State {
   }
 };
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is released
 absl::StatusOr<Replica> Replica::Open(LogOptions log, ReplicaOptions options) {
   EVENTLOG_RETURN_IF_ERROR(CheckOptions(options));
   EVENTLOG_RETURN_IF_ERROR(internal::ResolveOptions(&log));
@@ -76,14 +101,15 @@ absl::StatusOr<Replica> Replica::Open(LogOptions log, ReplicaOptions options) {
   const internal::NoCancellation no_cancellation;
   Replica replica;
   replica.state_ = std::make_unique<State>();
-  auto& node = replica.state_->node;
-  node = std::make_shared<internal::ReplicaNode>(log, std::move(options));
-  auto engine = std::make_shared<internal::Engine>(node->log_options(), node);
-  const absl::Status opened = engine->Open();
-  engine->notifier()->Dispatch();
-  EVENTLOG_RETURN_IF_ERROR(opened);
-  replica.state_->log = internal::HandleAccess::Make<Log>(engine);
-  EVENTLOG_RETURN_IF_ERROR(node->Start(engine.get()));
+  State& state = *replica.state_;
+  EVENTLOG_RETURN_IF_ERROR(state.OpenLog(log, options));
+  if (state.engine()->transaction_expiry()->HasOpenTransactions() &&
+      !internal::IsReplica(log.file_system, log.directory)) {
+    EVENTLOG_RETURN_IF_ERROR(state.log.Close());
+    EVENTLOG_RETURN_IF_ERROR(AbortTransactions(log));
+    EVENTLOG_RETURN_IF_ERROR(state.OpenLog(log, options));
+  }
+  EVENTLOG_RETURN_IF_ERROR(state.node->Start(state.engine()));
   return replica;
 }
 
@@ -118,6 +144,29 @@ absl::Status Replica::Promote() {
   EVENTLOG_RETURN_IF_ERROR(State::Check(state_.get()));
   const internal::NoCancellation no_cancellation;
   return state_->node->Promote();
+}
+
+absl::Status Replica::StepDown() {
+  return State::Run(state_.get(), {internal::OperatorCommand::Kind::kStepDown});
+}
+
+absl::Status Replica::SetMinInSync(int32_t count) {
+  return State::Run(state_.get(), {internal::OperatorCommand::Kind::kSetMinInSync, count});
+}
+
+absl::Status Replica::RemoveMember(std::string_view name) {
+  return State::Run(state_.get(), {.kind = internal::OperatorCommand::Kind::kRemoveMember,
+                                   .name = std::string(name)});
+}
+
+absl::Status Replica::ForceLeadership() {
+  return State::Run(state_.get(), {internal::OperatorCommand::Kind::kForceLeadership});
+}
+
+ReplicaSetDescription Replica::Describe() const {
+  const absl::Status usable = State::Check(state_.get());
+  if (!usable.ok()) return {.problem = std::string(usable.message())};
+  return state_->node->Describe();
 }
 
 std::string Replica::leader() const {

@@ -21,6 +21,7 @@ void ReplicaFollower::Follow() {
   Settle();
   ChangeRole();
   SendPull();
+  eraser_.RunIfRequested();
 }
 
 void ReplicaFollower::TakeResponse() {
@@ -37,11 +38,17 @@ void ReplicaFollower::TakeResponse() {
   if (!taken.ok()) copy_.reset();
   MutexLock lock(&state_.mutex);
   state_.leader_error = OwnCopy(taken);
+  const absl::Duration now = state_.clock->Monotonic();
+  if (bytes->ok()) {
+    responded_ = now;
+    expects_large_response_ = (*bytes)->size() > ReplicaProtocol::kMaxResponseBytes / 8;
+  }
   if (taken.ok()) return;
-  // If this follower has no journal space, delay its next fetch long enough for the leader to
-  // remove it from the ISR.
-  const absl::Duration pause = room.ok() ? kReplicaRetry : 2 * state_.options.replica_lag_time_max;
-  next_pull_ = state_.clock->Monotonic() + pause;
+  next_pull_ = now + kReplicaRetry;
+  if (!room.ok()) is_full_until_ = now + state_.options.replica_lag_time_max;
+  if (!bytes->ok() && now - responded_ < state_.options.replica_lag_time_max) {
+    state_.coordinate_task.Schedule(absl::ZeroDuration());  // the leader may have left
+  }
 }
 
 absl::Status ReplicaFollower::TakeEntries(std::string_view bytes) {
@@ -62,8 +69,9 @@ absl::Status ReplicaFollower::TakeEntries(std::string_view bytes) {
           ErrorReason::kWrongLog,
           state_.log_options.directory +
               ": the leader has a different log, or lacks records that this replica has. To keep "
-              "this replica's data, stop the leader and promote this replica. To follow the leader "
-              "instead, back up any data that you need and remove this replica's directory"));
+              "this replica's data, stop the leader and make this replica lead. To follow the "
+              "leader instead, back up any data that you need and remove this replica's "
+              "directory"));
       return absl::OkStatus();
     }
     state_.SetLineage(response.lineage, /*follows=*/true);
@@ -73,13 +81,16 @@ absl::Status ReplicaFollower::TakeEntries(std::string_view bytes) {
     const bool has_committed = leader_committed.epoch == response.epoch &&
                                response.epoch >= state_.protocol->chain().last().epoch;
     const bool is_last = response.entries.empty();
+    state_.are_all_in_sync = response.are_all_in_sync;
     if (!state_.protocol->OnResponse(std::move(response))) {
       return MakeError(ErrorReason::kWrongLog,
                        "the leader lacks committed entries that this follower has; check whether "
                        "the leader's directory was restored from a backup");
     }
     if (has_committed && !settles_at_.has_value()) settles_at_ = leader_committed;
-    if (is_last) newest_ = {leader_committed, asked_};
+    // Under continuous writes, no response is the last.
+    const bool is_reached = has_committed && state_.applied >= newest_.committed;
+    if (is_last || is_reached) newest_ = {leader_committed, asked_};
     state_.WriteEntries();
   }
   state_.SyncEntries();
@@ -87,8 +98,7 @@ absl::Status ReplicaFollower::TakeEntries(std::string_view bytes) {
 }
 
 absl::Status ReplicaFollower::BeginCopy() {
-  is_settled_ = false;
-  settles_at_.reset();
+  Unsettle();
   EVENTLOG_RETURN_IF_ERROR(
       MarkUnsettled(state_.log_options.file_system, state_.log_options.directory));
   state_.notes.copies = true;  // remains set until a copy completes, even with a new leader
@@ -145,6 +155,7 @@ void ReplicaFollower::ApplyCommitted() {
     bool is_applied = false;
     {
       MutexLock lock(&state_.mutex);
+      last_active_ = state_.clock->Monotonic();
       if (follows_ && state_.applied >= newest_.committed)
         state_.fresh = std::max(state_.fresh, newest_.asked);
       const ReplicatedEntry* const next = state_.protocol->chain().After(state_.applied);
@@ -179,17 +190,27 @@ void ReplicaFollower::ApplyCommitted() {
   }
 }
 
-bool ReplicaFollower::CanSettle() const {
-  if (is_settled_ || state_.notes.copies || state_.engine->health().poisoned()) return false;
+void ReplicaFollower::Unsettle() {
+  is_settled_ = state_.has_caught_up = state_.has_erased = false;
+  settles_at_.reset();
+}
+
+bool ReplicaFollower::HasCaughtUp() const {
+  if (state_.notes.copies || state_.engine->health().poisoned()) return false;
   if (state_.protocol->leads())
     return state_.takes_changes || state_.applied == state_.protocol->chain().last();
   return settles_at_.has_value() && state_.applied >= *settles_at_;
+}
+
+bool ReplicaFollower::CanSettle() const {
+  return !is_settled_ && HasCaughtUp() && (state_.protocol->leads() || state_.has_erased);
 }
 
 // Allows backups of the log. If the file cannot be written, the next call retries.
 void ReplicaFollower::Settle() {
   {
     MutexLock lock(&state_.mutex);
+    state_.has_caught_up = state_.has_caught_up || HasCaughtUp();
     if (!CanSettle()) return;
   }
   state_
@@ -226,49 +247,87 @@ void ReplicaFollower::ChangeRole() {
   if (follows_) {  // rewind: as leader, it may have failed to apply committed entries
     state_.Rewind();
   }
+  state_.Report(follows_ ? LogEvent::Kind::kFollower : LogEvent::Kind::kLeader,
+                follows_ ? "this replica is no longer the leader"
+                         : fmt::format("this replica leads in epoch {}",
+                                       state_.protocol->chain().last().epoch));
+  state_.Announce();
   state_.changed.NotifyAll();
 }
 
+Pull ReplicaFollower::MakePull(bool leaves) const {
+  Pull pull = state_.protocol->MakePull();
+  pull.log = state_.notes.lineage.log;
+  pull.leaves = leaves;
+  pull.may_lead =
+      !state_.options.advertised_address.empty() || state_.options.coordinator == nullptr;
+  return pull;
+}
+
+// Returns the next request for the leader, if one is due.
+std::optional<std::string> ReplicaFollower::NextRequest() {
+  const absl::Duration lease = state_.options.replica_lag_time_max;
+  const absl::Duration now = state_.clock->Monotonic();
+  const absl::Duration due = awaits_response_ ? pulled_ + retry_timeout_ : next_pull_;
+  if (now < due) {
+    state_.follow_task.Schedule(due - now);
+    return std::nullopt;
+  }
+  // A follower that cannot store or apply entries could not take over, so it leaves the ISR.
+  const bool is_failing = copy_ == nullptr && (now < is_full_until_ || !state_.apply_error.ok());
+  if (is_failing || state_.engine->health().poisoned()) {
+    ++last_pull_;
+    awaits_response_ = false;
+    next_pull_ = now + lease / 10;
+    return Encode(MakePull(/*leaves=*/true));
+  }
+  std::string request;
+  if (copy_ == nullptr) {
+    request = Encode(MakePull(/*leaves=*/false));
+  } else if (const std::optional<CopyRequest> next = copy_->Next(); next.has_value()) {
+    request = Encode(*next);
+  } else {
+    return std::nullopt;
+  }
+  ++last_pull_;
+  // On a slow link, a response may arrive after the request has been retried. Remember the number
+  // of the first attempt, so that the response to any attempt is accepted.
+  if (awaits_response_) {
+    state_.leader_error =
+        MakeError(ErrorReason::kTimedOut, "no response from the leader at " + state_.leader);
+  } else {
+    oldest_pull_ = last_pull_;
+    asked_ = now;
+  }
+  const bool is_slow = awaits_response_ && copy_ != nullptr;
+  // Retry early, so that a few lost messages do not look like a failure. But on a slow link, the
+  // duplicates of large responses would delay each other.
+  const absl::Duration timeout =
+      expects_large_response_ ? lease / 2 : std::min(lease / 2, 2 * kMaxPollWait);
+  retry_timeout_ = is_slow ? std::min(2 * retry_timeout_, absl::Minutes(1)) : timeout;
+  pulled_ = now;
+  awaits_response_ = true;
+  return request;
+}
+
 void ReplicaFollower::SendPull() {
-  std::string pull;
+  std::optional<std::string> pull;
   std::string leader;
   uint64_t number = 0;
   {
     MutexLock lock(&state_.mutex);
     const bool follows = !state_.protocol->is_leader() && !state_.leader.empty();
-    // A poisoned log fetches nothing until Log::Reopen.
-    if (state_.engine->health().poisoned()) return state_.changed.NotifyAll();
+    if (state_.engine->health().poisoned()) state_.changed.NotifyAll();  // for AwaitLeadership
     if (state_.stopped || !state_.failure.ok() || !follows) return;
     // The next request depends on this response. Repeating the previous one would produce a second
     // response, which a copy would apply to the next partition.
     if (response_.has_value()) return;
-    const absl::Duration now = state_.clock->Monotonic();
-    const absl::Duration due = awaits_response_ ? pulled_ + retry_timeout_ : next_pull_;
-    if (now < due) return state_.follow_task.Schedule(due - now);
-    if (copy_ != nullptr) {
-      const std::optional<CopyRequest> next = copy_->Next();
-      if (!next.has_value()) return;
-      pull = Encode(*next);
-    } else {
-      Pull next = state_.protocol->MakePull();
-      next.log = state_.notes.lineage.log;
-      pull = Encode(next);
-    }
+    pull = NextRequest();
+    if (!pull.has_value()) return;
     leader = state_.leader;
-    number = ++last_pull_;
-    // On a slow link, a response may arrive after the request has been retried. Remember the number
-    // of the first attempt, so that the response to any attempt is accepted.
-    if (!awaits_response_) {
-      oldest_pull_ = number;
-      asked_ = now;
-    }
-    const bool is_slow = awaits_response_ && copy_ != nullptr;
-    retry_timeout_ = is_slow ? std::min(2 * retry_timeout_, absl::Minutes(1))
-                             : state_.options.replica_lag_time_max / 2;
-    pulled_ = now;
-    awaits_response_ = true;
+    number = last_pull_;
   }
-  state_.options.transport->Call(leader, std::move(pull),
+  state_.options.transport->Call(leader, *std::move(pull),
                                  [weak = self_, number](absl::StatusOr<std::string> response) {
                                    if (const auto node = weak.lock(); node != nullptr)
                                      node->OnResponse(number, std::move(response));
@@ -291,8 +350,7 @@ void ReplicaFollower::OnReopen() {
   // Reopening the log may have lost changes that were applied but not yet durable, on a follower as
   // well as on a leader. Rewind, so that those entries are applied again.
   state_.Rewind();
-  is_settled_ = false;
-  settles_at_.reset();
+  Unsettle();
   state_.changed.NotifyAll();
 }
 
@@ -303,9 +361,7 @@ void ReplicaFollower::LeaveLeader() {
     MutexLock lock(&state_.mutex);
     if (!state_.protocol.has_value() || state_.protocol->is_leader() || state_.leader.empty())
       return;
-    last = state_.protocol->MakePull();
-    last.log = state_.notes.lineage.log;
-    last.leaves = true;
+    last = MakePull(/*leaves=*/true);
     leader = state_.leader;
   }
   auto delivered = std::make_shared<std::promise<void>>();

@@ -24,7 +24,7 @@ class ReplicaLeader {
 
   // See Replicas.
   absl::Status Commit(std::string change, absl::FunctionRef<absl::Status()> make);
-  bool AreInSync(bool may_wait);
+  bool AreInSync(int32_t count, bool may_wait);
 
   void OnPull(const Pull& pull, const Transport::Answer& response);
   void RespondToPulls() EVENTLOG_LOCKS(state_.mutex);
@@ -32,6 +32,9 @@ class ReplicaLeader {
   std::vector<ParkedPull> TakeParked();
 
  private:
+  bool AwaitCommit(const EntryId& name, Repetition repetition) EVENTLOG_LOCKS(state_.mutex);
+  void NoteFetch(const Pull& pull, const PullResponse& reply)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex);
   bool IsRelated(const Pull& pull) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex);
   static bool HasUpdates(const Pull& pull, const PullResponse& response);
 

@@ -8,8 +8,10 @@
 #include "base/error.h"
 #include "engine/offsets/log_lineage.h"
 #include "engine/replicas/replica_applier.h"
+#include "engine/replicas/replica_erasures.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "format/file_names.h"
+#include "replication/set_description.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -63,7 +65,8 @@ std::shared_ptr<Scheduler> ReplicaNode::NewThread() {
 absl::Status ReplicaNode::Start(Engine* engine) {
   state_.engine = engine;
   follower_.SetSelf(std::shared_ptr<ReplicaFollower>(shared_from_this(), &follower_));
-  for (const auto& scheduler : {pulls_, slow_, copies_}) {
+  greeter_.SetSelf(std::shared_ptr<Greeter>(shared_from_this(), &greeter_));
+  for (const auto& scheduler : {pulls_, slow_, copies_, erasures_}) {
     EVENTLOG_RETURN_IF_ERROR(scheduler->Start());
   }
   EntryStore::Contents found;
@@ -77,6 +80,8 @@ absl::Status ReplicaNode::Start(Engine* engine) {
   // no entries, its data comes from an unfinished full copy of the leader's log.
   const bool was_alone = found.chain.last() == EntryId() && found.notes.lineage == Lineage();
   if (was_alone && !engine->applier().IsEmpty()) {
+    EVENTLOG_RETURN_IF_ERROR(engine->erasures().DropRequests());
+    found.notes.erased = engine->erasures().end();
     found.notes.base = kBeforeReplicas;
     EVENTLOG_RETURN_IF_ERROR(state_.store->WriteNotes(found.notes));
     found.chain = EntryChain(kBeforeReplicas);
@@ -99,23 +104,40 @@ absl::Status ReplicaNode::Start(Engine* engine) {
     EVENTLOG_RETURN_IF_ERROR(state_.options.transport->Serve(
         state_.options.address,
         [weak = weak_from_this()](const std::string& request, const Transport::Answer& response) {
-          if (const auto node = weak.lock(); node != nullptr) node->OnRequest(request, response);
+          const auto node = weak.lock();
+          node != nullptr ? node->OnRequest(request, response) : response(NotLeaderError());
         }));
   }
   StoreLineageSoon(engine);
   state_.coordinate_task.RunNow();
   state_.follow_task.RunNow();
-  election_.WriteFirstStatus();
+  status_.Begin();
+  state_.greet_task.Schedule(absl::ZeroDuration());
   return absl::OkStatus();
 }
 
 void ReplicaNode::OnRequest(const std::string& request, const Transport::Answer& response) {
-  const absl::StatusOr<Pull> pull = DecodePull(request);
-  if (pull.ok()) return leading_.OnPull(*pull, response);
+  absl::StatusOr<ReplicaRequest> decoded = DecodeRequest(request);
   // A transport need not deliver errors, but any message tells the sender this replica's protocol.
-  if (ReasonOf(pull.status()) == ErrorReason::kNewerFormat) return response(Encode(PullResponse()));
-  const absl::StatusOr<CopyRequest> copy = DecodeCopyRequest(request);
-  copy.ok() ? copy_server_.Add(*copy, response) : response(pull.status());
+  if (ReasonOf(decoded.status()) == ErrorReason::kNewerFormat) {
+    return response(Encode(PullResponse()));
+  }
+  if (!decoded.ok()) return response(decoded.status());
+  if (auto* pull = std::get_if<Pull>(&*decoded)) return leading_.OnPull(*pull, response);
+  if (auto* copy = std::get_if<CopyRequest>(&*decoded)) return copy_server_.Add(*copy, response);
+  if (auto* hello = std::get_if<Hello>(&*decoded)) {
+    return greeter_.OnRequest(std::move(*hello), response);
+  }
+  if (auto* command = std::get_if<OperatorCommand>(&*decoded)) return OnCommand(*command, response);
+  forwarder_.OnRequest(std::get<ForwardedRequest>(*std::move(decoded)), response);
+}
+
+void ReplicaNode::OnCommand(const OperatorCommand& command, const Transport::Answer& response) {
+  election_.commands()->Submit(command, [this, response](const absl::Status& result) {
+    const bool needs_leader = ReasonOf(result) == ErrorReason::kNotLeader;
+    response(Encode(
+        RequestResult{result.code(), std::string(result.message()), needs_leader ? leader() : ""}));
+  });
 }
 
 void ReplicaNode::Stop() {
@@ -128,8 +150,11 @@ void ReplicaNode::Stop() {
   // which may be destroyed before this object.
   const auto parked = leading_.TakeParked();
   const auto copy_requests = copy_server_.TakeRequests();
-  for (const auto& scheduler : {pulls_, slow_, copies_}) scheduler->Stop();
+  for (const auto& scheduler : {pulls_, slow_, copies_, erasures_}) scheduler->Stop();
+  forwarder_.Stop();
+  election_.commands()->Stop();
   election_.LeaveLead();
+  for (const auto& each : parked) each.response(NotLeaderError());  // the followers then claim
   follower_.LeaveLeader();
   state_.store.reset();
 }
@@ -152,7 +177,11 @@ absl::Status ReplicaNode::AwaitLeadership(absl::Duration timeout) {
   if (!status.ok() || leads) return status;
   std::string message = "this replica is not the leader yet";
   MutexLock lock(&state_.mutex);
-  if (!state_.LastError().ok()) message += ": " + std::string(state_.LastError().message());
+  if (!state_.LastError().ok()) {
+    message += ": " + std::string(state_.LastError().message());
+  } else if (state_.protocol->is_leader()) {
+    message += ": " + DescribeSet(state_).problem;
+  }
   return MakeError(ErrorReason::kTimedOut, message);
 }
 
@@ -164,7 +193,7 @@ absl::Status ReplicaNode::Promote() {
   }
   {
     MutexLock lock(&state_.mutex);
-    if (state_.notes.IsIncomplete(state_.protocol->chain().last())) return IncompleteCopy();
+    if (state_.IsIncomplete()) return IncompleteCopy();
     if (ReasonOf(state_.failure) == ErrorReason::kWrongLog) state_.failure = absl::OkStatus();
     state_.is_promoted = true;
   }
@@ -177,11 +206,32 @@ std::string ReplicaNode::leader() const {
   return state_.leader;
 }
 
-std::string ReplicaNode::OtherLeader() const {
-  std::string address = leader();
-  return address == state_.options.address || address == state_.options.advertised_address
-             ? ""
-             : address;
+absl::Status ReplicaNode::Run(OperatorCommand command) {
+  const auto result = std::make_shared<std::optional<absl::Status>>();
+  election_.commands()->Submit(std::move(command), [this, result](const absl::Status& ended) {
+    MutexLock lock(&state_.mutex);
+    *result = OwnCopy(ended);
+    state_.changed.NotifyAll();
+  });
+  state_.Wait(absl::InfiniteDuration(), [&] { return result->has_value(); });
+  return **result;
+}
+
+bool ReplicaNode::AreAllInSync() const {
+  MutexLock lock(&state_.mutex);
+  if (!state_.protocol.has_value()) return false;
+  return state_.protocol->is_leader() ? state_.protocol->AreAllInSync() : state_.are_all_in_sync;
+}
+
+int64_t ReplicaNode::Term() const {
+  MutexLock lock(&state_.mutex);
+  return state_.Term();
+}
+
+ReplicaSetDescription ReplicaNode::Describe() const {
+  MutexLock lock(&state_.mutex);
+  if (state_.stopped || !state_.protocol.has_value()) return {.problem = "the replica is closed"};
+  return DescribeSet(state_);
 }
 
 absl::Duration ReplicaNode::lag() const {

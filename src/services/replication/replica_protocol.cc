@@ -23,6 +23,11 @@ void ReplicaProtocol::Forget(const EntryId& name, std::size_t max_bytes) {
   chain_.Forget(name, max_bytes);
 }
 
+void ReplicaProtocol::ForgetAll(const EntryId& name) {
+  EVENTLOG_ASSERT(name <= committed_);
+  chain_.ForgetAll(name);
+}
+
 std::vector<JournalWrite> ReplicaProtocol::TakeWrites() { return std::exchange(writes_, {}); }
 
 void ReplicaProtocol::OnSynced(uint64_t writes) {
@@ -42,12 +47,19 @@ bool ReplicaProtocol::IsMember(ReplicaId replica) const {
   return std::binary_search(leadership_.members.begin(), leadership_.members.end(), replica);
 }
 
+bool ReplicaProtocol::AreAllInSync() const {
+  return std::ranges::all_of(leadership_.roster.members,
+                             [this](const Roster::Member& member) { return IsMember(member.id); });
+}
+
 void ReplicaProtocol::OnLeadership(const Leadership& stored) {
   // Ignore a record that is not newer than the known one. Compare the epoch as well as the version:
   // if the coordinator has lost the record, the restored one has a lower version but a new epoch.
   if (stored.version <= leadership_.version && stored.epoch <= leadership_.epoch) return;
+  const bool is_own =
+      stored.leader == id_ || (stored.is_offer() && stored.address == leadership_.address);
   leadership_ = stored;
-  if (is_leader_ && stored.epoch == epoch_ && stored.leader == id_) {
+  if (is_leader_ && stored.epoch == epoch_ && is_own) {
     if (pending_.has_value() && stored.version > pending_->version) pending_.reset();
     if (IsMember(joining_)) joining_ = 0;
     return NoteCommitted();
@@ -60,9 +72,27 @@ void ReplicaProtocol::OnLeadership(const Leadership& stored) {
 std::optional<Leadership> ReplicaProtocol::Claim() const {
   if (is_leader_ || !IsMember(id_)) return std::nullopt;
   Leadership claim = leadership_;
-  ++claim.epoch;
+  claim.epoch = std::max(claim.epoch, chain_.last().epoch) + 1;  // the record may be from a backup
   claim.leader = id_;
   return claim;
+}
+
+Leadership ReplicaProtocol::Renew() const {
+  Leadership renewal = leadership_;
+  renewal.leader = id_;
+  return renewal;
+}
+
+Leadership ReplicaProtocol::Offer() const {
+  Leadership offer = leadership_;
+  offer.leader = 0;
+  return offer;
+}
+
+Leadership ReplicaProtocol::Vacate() const {
+  Leadership vacant = Offer();
+  vacant.address.clear();
+  return vacant;
 }
 
 bool ReplicaProtocol::CanAdd(ReplicaId replica) const {
@@ -98,6 +128,7 @@ std::optional<Leadership> ReplicaProtocol::Add(ReplicaId replica) {
 
 std::optional<Leadership> ReplicaProtocol::Remove(ReplicaId replica) {
   if (replica == id_ || !IsMember(replica)) return std::nullopt;
+  if (std::ssize(leadership_.members) <= leadership_.roster.min_in_sync) return std::nullopt;
   std::vector<ReplicaId> members = leadership_.members;
   std::erase(members, replica);
   return Change(std::move(members));
@@ -105,7 +136,7 @@ std::optional<Leadership> ReplicaProtocol::Remove(ReplicaId replica) {
 
 std::optional<Leadership> ReplicaProtocol::Change(std::vector<ReplicaId> members) {
   if (!leads() || pending_.has_value()) return std::nullopt;
-  pending_ = leadership_;
+  pending_ = Renew();
   pending_->members = std::move(members);
   return pending_;
 }
@@ -133,16 +164,25 @@ EntryId ReplicaProtocol::Append(std::string body) {
   return name;
 }
 
-void ReplicaProtocol::NoteCommitted() {
-  if (!leads()) return;
+std::vector<ReplicaId> ReplicaProtocol::AwaitedFollowers() const {
   std::vector<ReplicaId> counted = leadership_.members;
   if (pending_.has_value()) {
     counted.insert(counted.end(), pending_->members.begin(), pending_->members.end());
   }
   if (joining_ != 0) counted.push_back(joining_);
+  std::erase(counted, id_);
+  return counted;
+}
+
+bool ReplicaProtocol::HasAcknowledged(ReplicaId replica, const EntryId& name) const {
+  const auto confirmed = confirmed_.find(replica);
+  return name.epoch == epoch_ && confirmed != confirmed_.end() && confirmed->second >= name.number;
+}
+
+void ReplicaProtocol::NoteCommitted() {
+  if (!leads() || std::ssize(leadership_.members) < leadership_.roster.min_in_sync) return;
   int64_t number = synced().number;
-  for (const ReplicaId member : counted) {
-    if (member == id_) continue;
+  for (const ReplicaId member : AwaitedFollowers()) {
     const auto confirmed = confirmed_.find(member);
     if (confirmed == confirmed_.end()) return;
     number = std::min(number, confirmed->second);
@@ -172,6 +212,7 @@ std::optional<PullResponse> ReplicaProtocol::OnPull(const Pull& pull) {
   PullResponse response;
   response.epoch = epoch_;
   response.committed = committed_;
+  response.are_all_in_sync = AreAllInSync();
   if (pull.committed > chain_.base() && !chain_.Has(pull.committed)) {
     response.verdict = Verdict::kOtherLog;
     return response;

@@ -18,6 +18,10 @@
 // - P8 A follower replaces its uncommitted entries with those of a leader from a newer epoch, but
 //   never replaces a committed entry.
 // - P10 A follower adopts the leader's commit point, but not beyond the entries that it has itself.
+// - P11 A leader can offer the leadership, by storing the record without a leader. It leads until
+//   an ISR member claims it, which P5 and P6 make as safe as the claim of an expired lease.
+// - P12 No removal makes the ISR smaller than the record's minimum. If it is smaller, after the
+//   record was recovered, nothing is committed.
 #pragma once
 
 #include <cstddef>
@@ -60,10 +64,15 @@ class ReplicaProtocol {
   // Discards the oldest entries from memory until the chain holds at most `max_bytes`, but none
   // after the ID `name`. The entries up to `name` must be committed and applied to the log.
   void Forget(const EntryId& name, std::size_t max_bytes);
+  // Discards all entries up to the ID `name`, with the same requirements.
+  void ForgetAll(const EntryId& name);
   // Returns the last leadership record that this replica has seen.
   const Leadership& leadership() const { return leadership_; }
-  // Returns whether the leadership record names this replica as the leader. leads() also requires
-  // that the first entry of its epoch is durable (P3).
+  bool IsMember(ReplicaId replica) const;
+  // Whether that record's ISR is its whole roster.
+  bool AreAllInSync() const;
+  // Returns whether this replica is the leader of the record's epoch. leads() also requires that
+  // the first entry of that epoch is durable (P3).
   bool is_leader() const { return is_leader_; }
   bool leads() const { return is_leader_ && synced().epoch == epoch_; }
 
@@ -75,10 +84,14 @@ class ReplicaProtocol {
 
   // --- coordinator
   void OnLeadership(const Leadership& stored);
-  // Claim, Add and Remove return a new leadership record, which the caller stores in the
-  // coordinator by compare-and-set. Its `version` field is the version to compare with. They return
-  // nullopt if the change must not be attempted now.
+  // Claim, Renew, Offer, Add and Remove return a new leadership record, which the caller stores in
+  // the coordinator by compare-and-set. Its `version` field is the version to compare with. They
+  // return nullopt if the change must not be attempted now.
   std::optional<Leadership> Claim() const;
+  // Renew, Offer and Vacate require is_leader(). Any other record of the leader withdraws an offer.
+  Leadership Renew() const;
+  Leadership Offer() const;
+  Leadership Vacate() const;  // like Offer, but this replica leads no longer
   std::optional<Leadership> Add(ReplicaId replica);
   // Returns whether the replica can be added to the ISR now, in which case Add would succeed.
   bool CanAdd(ReplicaId replica) const;
@@ -88,6 +101,7 @@ class ReplicaProtocol {
   // because it may need a full copy or be out of disk space.
   void AwaitJoining(ReplicaId replica);
   void GiveUpJoining(ReplicaId replica);
+  ReplicaId joining() const { return joining_; }
   std::optional<Leadership> Remove(ReplicaId replica);
   // Returns the ISR change that Add or Remove proposed, as long as it is unknown whether the
   // coordinator has stored it. The caller must retry the compare-and-set.
@@ -98,6 +112,10 @@ class ReplicaProtocol {
   EntryId Append(std::string body);
   // Handles a fetch. Returns nullopt if this replica is not the leader.
   std::optional<PullResponse> OnPull(const Pull& pull);
+  // Returns the followers for which commits wait, possibly with repetitions.
+  std::vector<ReplicaId> AwaitedFollowers() const;
+  // Returns false for an entry of another epoch.
+  bool HasAcknowledged(ReplicaId replica, const EntryId& name) const;
   // Steps down as the leader. The next leader may still commit the uncommitted entries.
   void Resign();
 
@@ -108,7 +126,6 @@ class ReplicaProtocol {
   bool OnResponse(PullResponse response);
 
  private:
-  bool IsMember(ReplicaId replica) const;
   std::optional<Leadership> Change(std::vector<ReplicaId> members);
   static void SliceToPart(const Pull& pull, PullResponse* response);
   // Appends the part of a large entry that `response` carries to part_. If that completes the

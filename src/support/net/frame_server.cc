@@ -49,6 +49,48 @@ bool IsHttp(const std::array<char, kLengthBytes>& bytes) {
                      [](char each) { return each == ' ' || ('A' <= each && each <= 'Z'); });
 }
 
+// Returns the bytes of a response's frame from position `from` on, in as few pieces as possible.
+std::vector<std::string_view> FramePieces(std::string_view length, const Answer& response,
+                                          std::size_t from) {
+  std::vector<std::string_view> pieces;
+  const auto add = [&pieces, &from](std::string_view piece) {
+    const std::size_t skipped = std::min(from, piece.size());
+    from -= skipped;
+    piece.remove_prefix(skipped);
+    if (piece.empty()) return;
+    if (!pieces.empty() && pieces.back().data() + pieces.back().size() == piece.data()) {
+      pieces.back() = {pieces.back().data(), pieces.back().size() + piece.size()};
+    } else {
+      pieces.push_back(piece);
+    }
+  };
+  add(length);
+  const std::string_view own = response.own;
+  std::size_t at = 0;
+  for (const Answer::Insert& insert : response.inserts) {
+    add(own.substr(at, insert.at - at));
+    add(insert.what.bytes);
+    at = insert.at;
+  }
+  add(own.substr(at));
+  return pieces;
+}
+
+void CopyBorrowed(Answer* response, BufferPool* buffers) {
+  std::size_t bytes = 0;
+  for (const Answer::Insert& insert : response->inserts) {
+    if (insert.what.is_borrowed) bytes += insert.what.bytes.size();
+  }
+  const std::shared_ptr<char[]> memory = buffers->Take(bytes);
+  char* to = memory.get();
+  for (Answer::Insert& insert : response->inserts) {
+    if (!insert.what.is_borrowed) continue;
+    const std::size_t copied = insert.what.bytes.copy(to, std::string_view::npos);
+    insert.what = {{to, copied}, memory};
+    to += copied;
+  }
+}
+
 }  // namespace
 
 class Connection;
@@ -163,7 +205,7 @@ class Connection final : public FrameReader, public std::enable_shared_from_this
   void Reply(Request* request, std::optional<Answer> response);
   // Starts sending the oldest request's response.
   void Send();
-  void Write(const Answer& response);
+  void Write(Answer* response, BufferPool* buffers);
   void OnResponseSent();
   void GiveBackUnsent();
   Link::Progress NotingProgress() {
@@ -299,7 +341,7 @@ void Connection::Reply(Request* request, std::optional<Answer> response) {
 
 void Connection::Send() {
   const auto server = server_.lock();
-  const Request& request = requests_.front();
+  Request& request = requests_.front();
   if (server == nullptr || !request.response.has_value()) return End();
   last_progress_ = Now();
   if (request.response->size() == 0 && !request.is_unauthenticated) return requests_.pop_front();
@@ -309,32 +351,24 @@ void Connection::Send() {
   server->BoundUnsent();
   const uint32_t length = __builtin_bswap32(static_cast<uint32_t>(unsent_));
   std::memcpy(response_length_.data(), &length, sizeof length);
-  Write(*request.response);
+  Write(&*request.response, server->loop->buffers());
 }
 
-void Connection::Write(const Answer& response) {
-  std::vector<std::string_view> pieces = {{response_length_.data(), response_length_.size()}};
-  const std::string_view own = response.own;
-  std::size_t at = 0;
-  for (const Answer::Insert& insert : response.inserts) {
-    pieces.push_back(own.substr(at, insert.at - at));
-    pieces.push_back(insert.what.bytes);
-    at = insert.at;
+void Connection::Write(Answer* response, BufferPool* buffers) {
+  const std::string_view length(response_length_.data(), response_length_.size());
+  std::size_t sent = 0;
+  // One system call sends a limited number of pieces, so continue until the socket is full.
+  while (const std::size_t more = link_->TryWrite(FramePieces(length, *response, sent))) {
+    sent += more;
+    if (sent == kLengthBytes + unsent_) return OnResponseSent();
   }
-  pieces.push_back(own.substr(at));
-  std::size_t sent = link_->TryWrite(pieces);
-  if (sent == kLengthBytes + unsent_) return OnResponseSent();
-  for (std::string_view& piece : pieces) {
-    const std::size_t gone = std::min(sent, piece.size());
-    piece.remove_prefix(gone);
-    sent -= gone;
-  }
+  CopyBorrowed(response, buffers);
   const auto on_done = [self = shared_from_this()](bool is_open, std::size_t) {
     if (!is_open) return self->End();
     self->OnResponseSent();
     self->Advance();
   };
-  link_->Write(pieces, on_done, NotingProgress());
+  link_->Write(FramePieces(length, *response, sent), on_done, NotingProgress());
 }
 
 void Connection::OnResponseSent() {

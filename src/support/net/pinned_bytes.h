@@ -13,6 +13,8 @@ namespace eventlog::inline v1::net {
 struct PinnedBytes {
   std::string_view bytes = {};
   std::shared_ptr<const void> pin = {};  // keeps the bytes alive
+  // `pin` may keep much more memory alive, so a response that must wait for its client is copied.
+  bool is_borrowed = false;
 };
 
 inline PinnedBytes Pinned(std::string text) {

@@ -4,11 +4,10 @@ if(NOT EVENTLOG_BUILD_TOOL AND NOT EVENTLOG_BUILD_KAFKA AND
    NOT "http" IN_LIST EVENTLOG_CONNECTORS AND NOT "mysql" IN_LIST EVENTLOG_CONNECTORS)
   return()
 endif()
-find_package(nlohmann_json REQUIRED)
 # The name of utfcpp's CMake target differs between its versions.
 find_path(UTFCPP_INCLUDE_DIR utf8/unchecked.h PATH_SUFFIXES utf8cpp REQUIRED)
 
 eventlog_component(text
-  PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>
-  SOURCES json_bytes.cc json_text.cc escape.cc record_json.cc text_decoder.cc time_text.cc)
+  SOURCES
+    escape.cc json_bytes.cc json_syntax.cc json_text.cc record_json.cc text_decoder.cc time_text.cc)
 target_include_directories(eventlog_text SYSTEM PRIVATE ${UTFCPP_INCLUDE_DIR})

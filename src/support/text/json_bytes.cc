@@ -6,38 +6,16 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "base/bytes.h"
 #include "base/text.h"
 #include "base/utf8.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "text/escape.h"
+#include "text/json_scan.h"
 #include "text/json_text.h"
 
 namespace eventlog::inline v1::text {
 namespace {
-
-// Returns the position of the first byte at or after `from` that needs escaping in a JSON string or
-// is not ASCII.
-std::size_t FindSpecial(std::string_view text, std::size_t from) {
-  constexpr uint64_t kEach = 0x0101'0101'0101'0101;
-  constexpr uint64_t kHighBits = 0x80 * kEach;
-  // Check eight bytes at a time. In `special`, the high bit of a byte is set if the byte is not
-  // ASCII, or if a subtraction underflows because it is a control character, a quote or a
-  // backslash.
-  for (; text.size() - from >= sizeof(uint64_t); from += sizeof(uint64_t)) {
-    const auto bytes = internal::LoadLe<uint64_t>(text.data() + from);
-    const uint64_t special = bytes | (bytes - ' ' * kEach) | ((bytes ^ '"' * kEach) - kEach) |
-                             ((bytes ^ '\\' * kEach) - kEach);
-    if ((special & kHighBits) != 0) break;
-  }
-  const auto is_special = [](char letter) {
-    const auto byte = static_cast<unsigned char>(letter);  // char may be signed or unsigned
-    return byte < ' ' || byte >= 0x80 || byte == '"' || byte == '\\';
-  };
-  while (from < text.size() && !is_special(text[from])) ++from;
-  return from;
-}
 
 // Returns whether `text` is valid UTF-8 from `from` on, which must be a character boundary.
 bool IsUtf8(std::string_view text, std::size_t from) {
@@ -61,9 +39,10 @@ absl::Status AddHeader(const char* what, std::string_view key, std::string_view 
 
 std::optional<std::string_view> Base64In(std::string_view text) {
   if (!text.starts_with('{')) return std::nullopt;
-  const auto members = JsonMembers(text);
-  const bool found = members.size() == 1 && members[0].second.starts_with('"') &&
-                     StringOf(members[0].first) == "base64";
+  // Split the whole object only if its first member fits.
+  const RawMembers members = JsonMembers(text, 1);
+  const bool found = !members.empty() && members[0].second.starts_with('"') &&
+                     StringOf(members[0].first) == "base64" && JsonMembers(text).size() == 1;
   return found ? std::optional(members[0].second) : std::nullopt;
 }
 

@@ -1,11 +1,10 @@
 #include "text/json_text.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "absl/strings/str_replace.h"
 #include "base/text.h"
-#include "fmt/format.h"
+#include "text/json_scan.h"
 #include "text/time_text.h"
 
 namespace eventlog::inline v1::text {
@@ -13,42 +12,20 @@ namespace {
 
 constexpr std::size_t kNone = std::string_view::npos;
 
-// Returns the position after the string that starts at `begin`, or the end of the text if the
-// string is unterminated.
-std::size_t EndOfString(std::string_view text, std::size_t begin) {
-  std::size_t at = begin + 1;
-  while (at < text.size() && text[at] != '"') at += text[at] == '\\' ? 2 : 1;
-  return std::min(at + 1, text.size());
+// Advances *at, which is inside a string, past the closing quote. Returns false if there is none;
+// *at is then the end of the text, or a backslash that is its last byte.
+bool SkipToEndOfString(std::string_view text, std::size_t* at) {
+  while ((*at = FindSpecial(text, *at, /*or_non_ascii=*/false)) < text.size()) {
+    const char letter = text[*at];
+    if (letter == '\\' && *at + 1 == text.size()) break;
+    *at += letter == '\\' ? 2 : 1;
+    if (letter == '"') return true;
+  }
+  return false;
 }
 
 std::size_t FindInJson(std::string_view text, std::string_view letters) {
   return JsonFinder().Find(text, letters);
-}
-
-// Returns the position after the number that starts at `begin`, or `begin` if no number starts
-// there.
-std::size_t EndOfNumber(std::string_view text, std::size_t begin) {
-  std::size_t at = begin;
-  const auto skip = [&](std::string_view letters) {
-    const bool found = at < text.size() && letters.find(text[at]) != kNone;
-    at += found ? 1 : 0;
-    return found;
-  };
-  const auto skip_digits = [&] {
-    const std::size_t from = at;
-    at = std::min(text.find_first_not_of("0123456789", at), text.size());
-    return at > from;
-  };
-  skip("-");
-  if (!skip("0") && !skip_digits()) return begin;
-  std::size_t end = at;
-  if (skip(".") && skip_digits()) end = at;
-  at = end;
-  if (skip("eE")) {
-    skip("+-");
-    if (skip_digits()) end = at;
-  }
-  return end;
 }
 
 // Returns the member or element that one segment of a JSON pointer selects.
@@ -67,49 +44,33 @@ std::optional<std::string_view> JsonStep(std::string_view json, const std::strin
   return std::nullopt;
 }
 
-// A SAX handler that only records the first syntax error. It builds no document and avoids
-// exceptions, which the WebAssembly build lacks.
-struct FirstSyntaxError : nlohmann::detail::json_sax_acceptor<nlohmann::json> {
-  // NOLINTNEXTLINE(readability-identifier-naming): called by nlohmann::json
-  bool parse_error(std::size_t at, const std::string& /*token*/, const std::exception& error) {
-    byte = at;
-    why = error.what();
-    return false;
-  }
-
-  std::size_t byte = 0;
-  std::string why;
-};
-
 }  // namespace
 
 std::string_view WithoutBlanks(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(kJsonBlanks), text.size()));
-  return text.substr(0, text.find_last_not_of(kJsonBlanks) + 1);
+  while (!text.empty() && IsJsonBlank(text.front())) text.remove_prefix(1);
+  while (!text.empty() && IsJsonBlank(text.back())) text.remove_suffix(1);
+  return text;
 }
 
 std::size_t JsonFinder::Find(std::string_view text, std::string_view letters) {
-  while (at_ < text.size()) {
+  for (; at_ < text.size(); ++at_) {
+    if (in_string_ && !SkipToEndOfString(text, &at_)) break;
+    in_string_ = false;
+    if (at_ == text.size()) break;
     const char letter = text[at_];
-    if (in_string_) {
-      if (letter == '\\' && at_ + 1 == text.size()) break;  // escape is incomplete
-      in_string_ = letter != '"';
-      at_ += letter == '\\' ? 2 : 1;
-      continue;
-    }
-    if (depth_ == 0 && letters.find(letter) != kNone) return at_;
+    const auto is_letter = [letter](char each) { return each == letter; };
+    if (depth_ == 0 && std::ranges::any_of(letters, is_letter)) return at_;
     if (letter == '{' || letter == '[') ++depth_;
     if ((letter == '}' || letter == ']') && depth_ > 0) --depth_;
     in_string_ = letter == '"';
-    ++at_;
   }
   return kNone;
 }
 
-std::vector<std::pair<std::string_view, std::string_view>> JsonMembers(std::string_view object) {
-  std::vector<std::pair<std::string_view, std::string_view>> members;
+RawMembers JsonMembers(std::string_view object, std::size_t most) {
+  RawMembers members;
   std::string_view left = object.substr(object.find('{') + 1);
-  for (std::size_t colon; (colon = FindInJson(left, ":")) != kNone;) {
+  for (std::size_t colon; members.size() < most && (colon = FindInJson(left, ":")) != kNone;) {
     const std::string_view name = WithoutBlanks(left.substr(0, colon));
     left.remove_prefix(colon + 1);
     const std::size_t end = FindInJson(left, ",}");
@@ -141,53 +102,18 @@ std::optional<std::string_view> JsonAt(std::string_view json, std::string_view p
   return part;
 }
 
-// Fast path: most strings contain no escapes, so removing the quotes is enough.
-std::string StringOf(std::string_view quoted) {
-  const bool plain = quoted.find('\\') == kNone;
-  return plain ? std::string(quoted.substr(1, quoted.size() - 2))
-               : nlohmann::json::parse(quoted).get<std::string>();
-}
-
-absl::Status CheckJson(std::string_view what, std::string_view text) {
-  // nlohmann::json treats a NUL as the end of input and would ignore the rest.
-  if (const std::size_t null = text.find('\0'); null != kNone) {
-    return absl::InvalidArgumentError(
-        fmt::format("{}: at byte {}: a NUL byte is not allowed", what, null + 1));
-  }
-  if (nlohmann::json::accept(text)) return absl::OkStatus();
-  FirstSyntaxError syntax_error;
-  // nlohmann::json rejects valid JSON numbers that overflow a double, such as 1e400. So validate
-  // again, with every number replaced by 0.
-  if (nlohmann::json::sax_parse(WithSmallNumbers(text), &syntax_error)) return absl::OkStatus();
-  // Extract the cause from nlohmann's message, which looks like this:
-  // "... while parsing value - invalid string: ill-formed UTF-8 byte; last read: ..."
-  std::string_view why = syntax_error.why;
-  why.remove_prefix(why.find(" - ") + 3);
-  return absl::InvalidArgumentError(fmt::format("{}: at byte {}: {}", what, syntax_error.byte,
-                                                why.substr(0, why.find("; last read"))));
-}
-
-std::string WithSmallNumbers(std::string_view text) {
-  std::string small(text);
-  for (std::size_t at = 0; at < text.size();) {
-    const std::size_t end = text[at] == '"' ? EndOfString(text, at) : EndOfNumber(text, at);
-    if (text[at] != '"' && end > at) {
-      std::fill(small.begin() + static_cast<std::ptrdiff_t>(at),
-                small.begin() + static_cast<std::ptrdiff_t>(end), ' ');
-      small[at] = '0';
-    }
-    at = std::max(end, at + 1);
-  }
-  return small;
-}
-
 std::string CompactJson(std::string_view text) {
   std::string compact;
+  compact.reserve(text.size());
+  std::size_t copied = 0;
   for (std::size_t at = 0; at < text.size();) {
-    const std::size_t end = text[at] == '"' ? EndOfString(text, at) : at + 1;
-    if (kJsonBlanks.find(text[at]) == kNone) compact.append(text.substr(at, end - at));
-    at = end;
+    const char letter = text[at++];
+    if (letter == '"') SkipToEndOfString(text, &at);
+    if (!IsJsonBlank(letter)) continue;
+    compact.append(text.substr(copied, at - 1 - copied));
+    copied = at;
   }
+  compact.append(text.substr(copied));
   return compact;
 }
 

@@ -34,8 +34,11 @@ class JsonFinder {
   bool in_string_ = false;
 };
 
-// Returns the raw text of each member's name and value. `object` must be valid JSON.
-std::vector<std::pair<std::string_view, std::string_view>> JsonMembers(std::string_view object);
+// The raw text of each member's name and value.
+using RawMembers = std::vector<std::pair<std::string_view, std::string_view>>;
+
+// Returns the first `most` members. `object` must be valid JSON.
+RawMembers JsonMembers(std::string_view object, std::size_t most = std::string_view::npos);
 
 // Returns the raw text of the first `most` elements. `array` must be valid JSON.
 std::vector<std::string_view> JsonElements(std::string_view array,
@@ -48,13 +51,10 @@ std::optional<std::string_view> JsonAt(std::string_view json, std::string_view p
 // Decodes a valid JSON string literal.
 std::string StringOf(std::string_view quoted);
 
-// Validates `text` as JSON. Returns InvalidArgument with the position and cause of the syntax
-// error: "`what`: at byte 7: ...".
-absl::Status CheckJson(std::string_view what, std::string_view text);
-
-// Returns `text` with each JSON number replaced by 0, padded with spaces so that all positions are
-// unchanged. `text` need not be valid JSON.
-std::string WithSmallNumbers(std::string_view text);
+// Validates `text` as JSON in UTF-8, which may start with a byte-order mark. Numbers and nesting
+// have no limit. Returns InvalidArgument with the position and cause of the syntax error:
+// "`what`: at byte 7: ...". If `text` is an object, adds its members to `members` in the same pass.
+absl::Status CheckJson(std::string_view what, std::string_view text, RawMembers* members = nullptr);
 
 // Returns the JSON text without whitespace between tokens.
 std::string CompactJson(std::string_view text);

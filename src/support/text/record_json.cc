@@ -84,7 +84,7 @@ absl::Status ReadTimestamp(std::string_view text, RecordDialect dialect, Record*
   return absl::OkStatus();
 }
 
-absl::Status ReadMember(const std::string& name, std::string_view text, RecordDialect dialect,
+absl::Status ReadMember(std::string_view name, std::string_view text, RecordDialect dialect,
                         JsonRecord* to) {
   if (name == "key") {
     EVENTLOG_ASSIGN_OR_RETURN(to->record.key, BytesFromJson("key", text));
@@ -116,7 +116,7 @@ absl::Status ReadMember(const std::string& name, std::string_view text, RecordDi
 }
 
 // Returns the first non-whitespace character, which determines the type of valid JSON.
-char FirstLetter(std::string_view json) { return json[json.find_first_not_of(kJsonBlanks)]; }
+char FirstLetter(std::string_view json) { return WithoutBlanks(json).front(); }
 
 std::string_view TypeName(char first_letter) {
   switch (first_letter) {
@@ -137,13 +137,15 @@ std::string_view TypeName(char first_letter) {
 absl::StatusOr<JsonRecord> ReadJsonRecord(std::string_view text, Whitespace whitespace,
                                           RecordDialect dialect) {
   constexpr std::string_view kNoObject = "the record is not a JSON object";
-  EVENTLOG_RETURN_IF_ERROR(CheckJson(kNoObject, text));
+  RawMembers members;
+  EVENTLOG_RETURN_IF_ERROR(CheckJson(kNoObject, text, &members));
   if (const char first = FirstLetter(text); first != '{') {
     return absl::InvalidArgumentError(fmt::format("{} but of type {}", kNoObject, TypeName(first)));
   }
   JsonRecord record;
   std::vector<std::string> names;
-  for (const auto& [quoted, value] : JsonMembers(text)) {
+  names.reserve(members.size());
+  for (const auto& [quoted, value] : members) {
     std::string name = StringOf(quoted);
     if (std::find(names.begin(), names.end(), name) != names.end()) {
       return absl::InvalidArgumentError(fmt::format("duplicate record field \"{}\"", name));

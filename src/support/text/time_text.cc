@@ -1,5 +1,6 @@
 #include "text/time_text.h"
 
+#include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <utility>
@@ -14,6 +15,28 @@ void PutDigits(int64_t number, int digits, char* to) {
   for (; digits > 0; number /= 10) to[--digits] = static_cast<char>('0' + number % 10);
 }
 
+// Parses the form that TimeText prints, which is every time in an export. absl::ParseTime would
+// take longer than all the rest of a record's JSON. Returns nullopt for any other text.
+std::optional<int64_t> ParseTimeText(std::string_view text) {
+  constexpr std::string_view kForm = "0000-00-00T00:00:00.000Z";
+  const auto fits = [](char letter, char form) {
+    return form == '0' ? letter >= '0' && letter <= '9' : letter == form;
+  };
+  if (!std::equal(text.begin(), text.end(), kForm.begin(), kForm.end(), fits)) return std::nullopt;
+  const auto number = [text](std::size_t at, std::size_t digits) {
+    int value = 0;
+    for (const char digit : text.substr(at, digits)) value = value * 10 + (digit - '0');
+    return value;
+  };
+  const auto date = std::chrono::year(number(0, 4)) / number(5, 2) / number(8, 2);
+  const int hour = number(11, 2);
+  const int minute = number(14, 2);
+  const int second = number(17, 2);
+  if (!date.ok() || hour > 23 || minute > 59 || second > 59) return std::nullopt;
+  const int64_t days = std::chrono::sys_days(date).time_since_epoch().count();
+  return (((days * 24 + hour) * 60 + minute) * 60 + second) * 1000 + number(20, 3);
+}
+
 }  // namespace
 
 std::optional<int64_t> ParseNumber(std::string_view text) {
@@ -24,6 +47,7 @@ std::optional<int64_t> ParseNumber(std::string_view text) {
 }
 
 std::optional<int64_t> ParseRfc3339(std::string_view text) {
+  if (const auto time_ms = ParseTimeText(text); time_ms >= 0) return time_ms;
   constexpr std::size_t kDateLetters = 10;
   std::string joined(text);
   if (joined.size() > kDateLetters && joined[kDateLetters] == ' ') joined[kDateLetters] = 'T';

@@ -76,16 +76,16 @@ class SubschemaMatching {
 
 JsonVerdict CompareMultipleOf(double reader, double writer) {
   if (reader == writer) return {};
-  for (const double factor : {reader, writer}) {
-    if (factor < 1 || factor > INT32_MAX || factor != std::floor(factor))
-      return JsonVerdict::Unchecked("a factor that is not a positive 32-bit integer changed");
-  }
-  const auto updated = static_cast<int32_t>(reader);
-  const auto original = static_cast<int32_t>(writer);
-  if (original % updated == 0) return {};
+  if (reader <= 0 || writer <= 0) return JsonVerdict::Unchecked("a factor is not positive");
+  // Confluent's registry divides decimal numbers, so allow for the error of binary ones.
+  const auto divides = [](double factor, double number) {
+    const double quotient = number / factor;
+    return std::abs(quotient - std::round(quotient)) <= quotient * 1e-15;
+  };
+  if (divides(reader, writer)) return {};
   return JsonVerdict::Incompatible(
-      updated % original == 0 ? "MULTIPLE_OF_EXPANDED" : "MULTIPLE_OF_CHANGED",
-      fmt::format("the factor changed from {} to {}", original, updated));
+      divides(writer, reader) ? "MULTIPLE_OF_EXPANDED" : "MULTIPLE_OF_CHANGED",
+      fmt::format("the factor changed from {} to {}", writer, reader));
 }
 
 JsonVerdict CompareJsonLimit(std::string_view keyword, double reader, const double* writer) {

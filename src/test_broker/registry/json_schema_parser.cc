@@ -109,6 +109,18 @@ const nlohmann::json* FollowJsonPointer(const nlohmann::json* at, std::string_vi
   return at;
 }
 
+// Adds the subschemas that have an anchor, by its name. ParseShallowJson bounds the recursion.
+void FindJsonAnchors(const nlohmann::json& at,
+                     std::map<std::string_view, const nlohmann::json*>* anchors) {
+  if (!at.is_structured()) return;
+  if (const auto name = JsonSchemaText(at, "$anchor"); !name.empty()) anchors->emplace(name, &at);
+  for (const char* const keyword : {"$id", "id"}) {  // before 2019-09
+    const std::string_view id = JsonSchemaText(at, keyword);
+    if (id.starts_with('#')) anchors->emplace(id.substr(1), &at);
+  }
+  for (const nlohmann::json& child : at) FindJsonAnchors(child, anchors);
+}
+
 // Builds nodes from a queue instead of recursively, because references can nest without limit.
 class JsonSchemaBuilder {
  public:
@@ -238,9 +250,13 @@ class JsonSchemaBuilder {
     const std::size_t hash = std::min(uri.find('#'), uri.size());
     const Document* document = FindDocument(uri.substr(0, hash));
     if (document == nullptr) return Add({});
-    const Json* target =
-        FollowJsonPointer(&document->second, uri.substr(std::min(hash + 1, uri.size())));
-    return target != nullptr ? NodeFor(*target, document) : Add({});
+    const std::string_view fragment = uri.substr(std::min(hash + 1, uri.size()));
+    const Json* target = FollowJsonPointer(&document->second, fragment);
+    if (target != nullptr) return NodeFor(*target, document);
+    const auto [anchors, is_new] = anchors_.try_emplace(document);
+    if (is_new) FindJsonAnchors(document->second, &anchors->second);
+    const auto anchor = anchors->second.find(fragment);
+    return anchor != anchors->second.end() ? NodeFor(*anchor->second, document) : Add({});
   }
 
   static std::string Canonical(const Json& value) {
@@ -409,6 +425,7 @@ class JsonSchemaBuilder {
   std::map<std::string, Json> documents_;  // by reference name; the root's name is empty
   const Document* document_ = nullptr;     // contains the schema that is being converted
   std::map<const Json*, std::size_t> indexes_;
+  std::map<const Document*, std::map<std::string_view, const Json*>> anchors_;
   std::deque<Pending> queue_;
   std::vector<Node> nodes_;
   std::string error_;

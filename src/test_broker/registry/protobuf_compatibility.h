@@ -14,8 +14,8 @@ namespace eventlog::inline v1::kafka {
 // with FailedPrecondition if they classify it as incompatible; the message has the location, the
 // change and Confluent's name for the first such difference. Fails with Unimplemented if no
 // difference is incompatible, but a part of the schemas could not be checked. These are unchecked:
-// - a change of a field whose type is neither declared, referenced, nor a common google.protobuf
-//   message;
+// - a change of a field whose type is neither declared, referenced, nor a common type of the
+//   packages google.protobuf, google.type and confluent.type;
 // - a field that changes its type while it moves into or out of a oneof, which Confluent's versions
 //   classify differently;
 // - text that cannot be parsed, and groups;

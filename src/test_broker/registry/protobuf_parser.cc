@@ -88,14 +88,25 @@ class ProtobufLinker {
 
   // Clients may import these without a reference.
   void DeclareWellKnownTypes() {
-    for (const std::string name :
-         {"Any", "BoolValue", "BytesValue", "DoubleValue", "Duration", "Empty", "FieldMask",
-          "FloatValue", "Int32Value", "Int64Value", "ListValue", "StringValue", "Struct",
-          "Timestamp", "UInt32Value", "UInt64Value", "Value"}) {
-      if (symbols_.emplace("google.protobuf." + name, Symbol{Kind::kMessage, messages_.size()})
-              .second) {
-        messages_.push_back({.name = name, .is_well_known = true});
-      }
+    DeclareWellKnown("google.protobuf",
+                     {"Any", "BoolValue", "BytesValue", "DoubleValue", "Duration", "Empty",
+                      "FieldMask", "FloatValue", "Int32Value", "Int64Value", "ListValue",
+                      "StringValue", "Struct", "Timestamp", "UInt32Value", "UInt64Value", "Value"});
+    DeclareWellKnown("google.type", {"Color", "Date", "DateTime", "Decimal", "Expr", "Fraction",
+                                     "Interval", "LatLng", "Money", "PhoneNumber", "PostalAddress",
+                                     "Quaternion", "TimeOfDay", "TimeZone"});
+    DeclareWellKnown("confluent.type", {"Decimal"});
+    for (const char* const name : {"google.protobuf.NullValue", "google.type.CalendarPeriod",
+                                   "google.type.DayOfWeek", "google.type.Month"}) {
+      symbols_.emplace(name, Symbol{Kind::kVarint});
+    }
+  }
+
+  void DeclareWellKnown(const std::string& package, const std::vector<std::string>& names) {
+    for (const std::string& name : names) {
+      const Symbol symbol = {Kind::kMessage, messages_.size()};
+      if (!symbols_.emplace(JoinProtoNames(package, name), symbol).second) continue;
+      messages_.push_back({.name = name, .is_well_known = true});
     }
   }
 

@@ -209,9 +209,14 @@ absl::StatusOr<SchemaVersion> SchemaRegistry::Register(const std::string& subjec
       MatchVersion(VersionsOf(subject, /*with_deleted=*/false).value_or(Versions()), *schema);
   if (match != nullptr && number.value_or(match->number) == match->number) return *match;
   EVENTLOG_RETURN_IF_ERROR(ValidateNew(subject, *schema, normalize));
-  // A change that cannot be checked is accepted.
   const auto messages = CheckLevel(*schema, Predecessors(subject), *ConfigOf(subject).level);
-  if (messages.ok() && !messages->empty()) {
+  if (!messages.ok()) {
+    return absl::InvalidArgumentError(fmt::format(
+        R"({}; to register the schema without a check, send {{"compatibility": "NONE"}} to PUT )"
+        "/config/{}",
+        internal::ToStd(messages.status().message()), subject));
+  }
+  if (!messages->empty()) {
     return RegistryError(RegistryCode::kIncompatible, absl::StrJoin(*messages, "; "));
   }
   EVENTLOG_ASSIGN_OR_RETURN(const int32_t next, NextNumber(subject));

@@ -56,7 +56,7 @@ constexpr Layer kLayers[] = {
     {"pipeline", ""},
     // services/
     {"coordination", "curl"},
-    {"replication", "format partition backup engine client"},
+    {"replication", "io format segment partition backup engine client"},
     {"continuous_backup", "io format segment partition catalog group inspect backup"},
     {"continuous_backup/encryption", "io continuous_backup"},
     {"kafka_client", "io format segment partition catalog group engine client connect"},
@@ -91,7 +91,7 @@ constexpr Layer kLayers[] = {
      "io engine net kafka/security kafka/topics kafka/http kafka/console test_broker/clients"},
     {"cli",
      "io format catalog group inspect backup multiprocess net text event_store pipeline "
-     "kafka/topics kafka/console"},
+     "replication kafka/topics kafka/console"},
     {"cli/mirror", "text cli"},
 };
 constexpr std::string_view kGroups[] = {"src/features/", "src/services/", "src/support/"};

@@ -83,7 +83,7 @@ tidy_javascript() {
   # typescript-eslint needs the JavaScript API of TypeScript 6. The package is compiled with 7.
   local packages=(eslint@10.17.0 @eslint/js@10 typescript-eslint@8.80.0 typescript@6.0.3
     typescript-7@npm:typescript@7.1.2 @types/node@26 @jest/globals@30 jest-environment-node@30
-    vitest@5 kafkajs@2)
+    jest-circus@30 vitest@5 kafkajs@2)
   if ! cmp -s node_modules/.requested <<<"${packages[*]}"; then
     rm -rf node_modules
     npm install --silent --no-save --no-package-lock --ignore-scripts "${packages[@]}"
@@ -110,6 +110,9 @@ tidy_java() {
     find $project -name '*.java' -exec \
       javac -Xlint:all,-path -Werror -proc:none -cp "$out/jars/*" -d "$out/classes" {} +
   done
+  # With the libraries of the last project.
+  javac -Xlint:all,-path -Werror -proc:none -cp "$out/jars/*" -d build-java/replica_set \
+    tests/system/replica_set/applications/*.java
 }
 
 tidy_go() {
@@ -119,6 +122,8 @@ tidy_go() {
     tests/system/conformance/go examples/clients; do
     (cd $module && go vet ./... && ! gofmt -l . | grep .)
   done
+  local application=$PWD/tests/system/replica_set/applications/franz.go
+  (cd tests/system/conformance/go && go vet "$application" && ! gofmt -l "$application" | grep .)
 }
 
 tidy_rust() {

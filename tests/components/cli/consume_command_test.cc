@@ -5,6 +5,7 @@
 #include "components/cli/tool.h"
 #include "eventlog/event_store.h"
 #include "eventlog/log.h"
+#include "inspect/stored_log.h"
 #include "support/catch.h"
 
 namespace eventlog::test {
@@ -387,6 +388,15 @@ TEST_CASE("read-only commands do not delete expired records", "[cli]") {
   }
   CHECK(RunTool({"stats", log}).exit_code == 0);
   CHECK(RunTool({"consume", log, "t"}).out == "old\n");
+}
+
+TEST_CASE("consume --group commits a backlog in few steps", "[cli]") {
+  const TempDir directory;
+  const std::string log = MakeLog(directory, std::string(20'000, '\n'));
+  CHECK(RunTool({"consume", log, "t", "--group", "g"}).out.size() == 20'000);
+  const auto stored = *inspect::StoredLog::Read(FileSystem::Posix(), log);
+  const auto* const commits = *stored.FindTopic(internal::kConsumerOffsetsTopic);
+  CHECK(stored.OpenPartition(*commits, 0)->end_offset() < 10);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include "components/cli/tool.h"
 #include "components/event_store/stores.h"
 #include "eventlog/json_serde.h"
+#include "eventlog/testing/manual_clock.h"
 
 namespace eventlog::test {
 namespace {
@@ -89,6 +90,7 @@ TEST_CASE_METHOD(StoreWithHistory, "an import rejects bad input, and can assign 
       {"", "the input is empty"},
       {with_id + with_id, "line 2: an earlier entry has the command ID"},
       {with_id + large + large + with_id, "line 4: an earlier entry has the command ID"},
+      {R"({"type":null,"typ\u0065":"T"})", "line 1: the member \"type\" appears twice"},
       {R"({"type":"T","typo":1})", "line 1: unexpected member \"typo\""},
       {R"({"stream":"s"})", "the type is empty"},
       {R"({"type":"T","position":9999999999})", "cannot follow"},
@@ -129,7 +131,10 @@ TEST_CASE_METHOD(StoreWithHistory, "an operator lists names and erases events") 
   CHECK_THAT(Run("describe").out, Catch::Contains("unfinished erasures: 1, of which 0 overdue"));
   CHECK(Run("erase", {"--stream", "order-1", "--tag", "typo"}).exit_code == 1);
   CHECK(Run("erase", {"--tag", "t", "--dry-run"}).out == "tag t: 2 events\n");
-  CHECK_THAT(Run("erase", {"--tag", "t", "--within", "1ms"}).out, Catch::Contains("2 hidden"));
+  CHECK_THAT(Run("erase", {"--tag", "t", "--within", "1h"}).out, Catch::Contains("2 hidden"));
+  ManualClock long_ago;
+  Must(OpenStore({.directory = directory, .clock = &long_ago})
+           .store.Hide({{.tag = "t"}}, absl::Hours(1)));
   CHECK(Run("describe").exit_code == 1);
   CHECK_THAT(Run("erasures").out, Catch::Contains("overdue") && Catch::Contains("finished"));
   CHECK(Run("finish-erasures").out == "2 finished\n");

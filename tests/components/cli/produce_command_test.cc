@@ -1,4 +1,5 @@
 #include <array>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -309,6 +310,29 @@ TEST_CASE("consume can be piped into produce on the same log", "[cli]") {
     CHECK(RunTool({"consume", log, copy}).out == "a\nb\n");
   }
   close(null);
+}
+
+TEST_CASE("produce appends thousands of lines with one fsync, and prints all offsets", "[cli]") {
+  const TempDir directory;
+  const std::string log = directory / "log";
+  std::string lines;
+  std::string offsets;
+  for (int i = 0; i < 20'000; ++i) {
+    lines += "ten bytes.\n";
+    offsets += "0 " + std::to_string(i) + "\n";
+  }
+  const bool has_all = RunTool({"produce", log, "t", "--print-offsets"}, lines).out == offsets;
+  CHECK(has_all);
+  // The records of one append have the same timestamp.
+  const auto times = LinesOf(RunTool({"consume", log, "t", "--format", "%T\\n"}).out);
+  CHECK(std::set(times.begin(), times.end()).size() <= 2);
+}
+
+TEST_CASE("produce counts the bytes of --header toward the size of an append", "[cli]") {
+  const TempDir directory;
+  const Arguments produce = {"produce", directory / "log", "t", "--header",
+                             "h=" + std::string(20'000, 'x')};
+  CHECK(RunTool(produce, std::string(1000, '\n')).exit_code == 0);
 }
 
 }  // namespace

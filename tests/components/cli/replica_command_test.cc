@@ -1,3 +1,4 @@
+#include <filesystem>
 #include <nlohmann/json.hpp>
 
 #include "components/cli/tool.h"
@@ -20,8 +21,8 @@ TEST_CASE("replica status and stats print the status of a replica", "[cli]") {
 
   const std::string expected_status = "leads in epoch 2; replicas in sync: 1";
   const ToolResult status = RunTool({"replica", "status", log});
-  CHECK(status.exit_code == 0);
   CHECK(status.out.find(expected_status) == 0);
+  CHECK(status.out.contains("\n  a: leader\nminimum in sync: 1\n"));
   CHECK(nlohmann::json::parse(RunTool({"replica", "status", log, "--json"}).out)["leader"] == "a");
   CHECK(RunTool({"stats", log}).out.find("\nA replica that " + expected_status) !=
         std::string::npos);
@@ -44,6 +45,25 @@ TEST_CASE("consume shows the newest records of a running leader and its follower
   }
   CHECK(RunTool({"consume", directory / "a", "t"}).out == "new\nnew\n");
   CHECK(RunTool({"consume", directory / "b", "t"}).out == "new\nnew\n");
+}
+
+TEST_CASE("verify checks the entries of a replica", "[cli]") {
+  const TempDir directory;
+  const std::string log = directory / "log";
+  FaultNetwork network(Clock::System());
+  Replica replica = Replica::Open({.directory = log}, network.Node("a")).value();
+  REQUIRE(replica.AwaitLeadership(absl::Minutes(1)).ok());
+  REQUIRE(replica.log().CreateTopic("t")->Append({.value = std::string(1000, 'x')}).ok());
+  CHECK(RunTool({"verify", log}).exit_code == 0);
+  REQUIRE(replica.log().Close().ok());
+  CHECK(RunTool({"verify", log}).exit_code == 0);
+
+  for (const auto& file : std::filesystem::recursive_directory_iterator(log + "/replica")) {
+    if (file.path().extension() == ".log") std::filesystem::resize_file(file, 100);
+  }
+  const ToolResult damaged = RunTool({"verify", log});
+  CHECK(damaged.exit_code == 1);
+  CHECK(damaged.out.starts_with("damage: " + log + "/replica/"));
 }
 
 TEST_CASE("replica status fails for a log that is not a replica", "[cli]") {

@@ -70,6 +70,7 @@ TEST_CASE_METHOD(FollowedLog, "a lost log is restored, continued, and restored t
   CHECK(RunTool({"consume", undone, "orders"}).out == "first\nsecond\nthird\n");
   Produce("fenced\n");
   CHECK(Stop(0) == 3);
+  CHECK(RunTool({"backup", log, store, "--follow"}).exit_code == 3);  // also if it starts later
 }
 
 TEST_CASE_METHOD(FollowedLog, "backup-status fails if the store is behind the log", "[cli]") {
@@ -117,19 +118,27 @@ TEST_CASE_METHOD(FollowedLog, "the options of a store are never ignored", "[cli]
   check({"restore", store, root / "new", "--at", "2999-01-01T00:00:00Z"}, 2, "in the future");
 }
 
-TEST_CASE_METHOD(FollowedLog,
-                 "restore --if-missing restores only a missing log, and accepts an empty store",
-                 "[cli]") {
+TEST_CASE_METHOD(
+    FollowedLog,
+    "restore --if-missing restores only a missing log, and requires an initialized store",
+    "[cli]") {
   const std::string other = root / "other";
   const auto restore = [](const std::string& from, const std::string& to) {
     return RunTool({"restore", from, to, "--if-missing", "--resume"});
   };
-  CHECK_THAT(restore(store, other).out, Catch::Contains("has no restore point"));
+  const ToolResult mistyped = restore(store, other);
+  CHECK(mistyped.exit_code == 1);
+  CHECK_THAT(mistyped.err, Catch::Contains("backup-init"));
+  REQUIRE(RunTool({"backup-init", store}).exit_code == 0);
+  CHECK(RunTool({"backup-init", store}).exit_code == 1);
+  CHECK_THAT(restore(store, other).out, Catch::Contains("is new"));
+  CHECK(RunTool({"backup-init", root / "unmounted/store"}).exit_code == 1);
   CHECK(restore(root / "unmounted/store", other).exit_code == 1);
   REQUIRE(RunTool({"backup", log, root / "plain"}).exit_code == 0);
   CHECK(restore(root / "plain", other).exit_code == 1);
   REQUIRE(RunTool({"backup", log, store, "--keep", "7d"}).exit_code == 0);
   Produce("second\n");
+  CHECK_THAT(RunTool({"backup-init", store}).err, Catch::Contains("already has a backup"));
   CHECK_THAT(restore(store, log).out, Catch::Contains("has a log"));
   CHECK(RunTool({"backup", log, store}).exit_code == 0);  // it was not fenced
   std::filesystem::remove_all(log);

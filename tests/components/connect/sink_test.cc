@@ -11,6 +11,7 @@
 #include "support/catch.h"
 #include "support/must.h"
 #include "support/prometheus.h"
+#include "support/restored_log.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -43,6 +44,18 @@ struct World {
   Topic topic;
   Target target;
 };
+
+TEST_CASE("the lag of a sink excludes the gap of a restore", "[once]") {
+  const TempDir root;
+  World world;
+  world.log = OpenLogWithGap(root, &world.clock);
+  world.target.fault = [](std::string_view call, bool /*done*/) {
+    return call == "Put" ? absl::UnavailableError("down") : absl::OkStatus();
+  };
+  Connector connector = world.Start({.topics = {"events"}});
+  CHECK_FALSE(connector.CatchUp(absl::ZeroDuration()).ok());
+  CHECK(connector.Describe().lag == 3);
+}
 
 TEST_CASE("a sink receives all records in order") {
   World world;

@@ -119,7 +119,7 @@ TEST_CASE_METHOD(ShippedLog, "only the log that was resumed last can continue th
   for (const std::string directory : {"log", "drill", "first"}) {
     Open(directory);
     StartBackup(BackupOptions(directory));
-    CheckFails(TryShip(), StatusCode::kFailedPrecondition, "a restored log has taken over");
+    CheckFails(TryShip(), StatusCode::kAborted, "a restored log has taken over");
   }
   CHECK(Objects() == objects);
   StartBackup(BackupOptions("second"));

@@ -120,7 +120,7 @@ struct Drawer {
   }
 };
 
-TEST_CASE("a command applies only the events since the cached state", "[not-leader]") {
+TEST_CASE("a command applies only the events since the cached state") {
   const OpenStore open;
   const Aggregates<Drawer> drawers(open.store, {.cached_states = 2});
   const auto add = [&](const std::string& stream) {
@@ -288,7 +288,7 @@ struct Shelf {
   }
 };
 
-TEST_CASE("a command that keeps conflicting replays its stream only once", "[not-leader]") {
+TEST_CASE("a command that keeps conflicting replays its stream only once") {
   const OpenStore open;
   const Aggregates<Shelf> shelves(open.store);
   Must(open.store.Append(std::vector<NewEvent>(100, {"a", "Note"})));

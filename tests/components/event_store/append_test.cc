@@ -85,7 +85,7 @@ TEST_CASE("concurrent repetitions of a command store it and its jobs once") {
   CHECK(Must(jobs.GetWatermarks(0)).high_watermark == 50);
 }
 
-TEST_CASE("a command is retried exactly if what it has read changes", "[not-leader]") {
+TEST_CASE("a command is retried exactly if what it has read changes") {
   const OpenStore open;
   const auto attempts_with = [&](const EventQuery& query, const std::function<void()>& change) {
     int attempts = 0;
@@ -295,7 +295,7 @@ TEST_CASE("the topic of an event store rejects other writers, retention and comp
   CHECK(ReasonOf(EventStore::Open(log, "own").status()) == ErrorReason::kConfigMismatch);
 }
 
-TEST_CASE("a managed topic rejects arguments that would corrupt its index", "[not-leader]") {
+TEST_CASE("a managed topic rejects arguments that would corrupt its index") {
   OpenStore open;
   const ManagedTopic topic = Must(ManagedTopic::Open(open.log, "own"));
   CHECK(absl::IsInvalidArgument(

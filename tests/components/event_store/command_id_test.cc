@@ -75,7 +75,7 @@ TEST_CASE("a rejected command of another aggregate is not reported as a duplicat
   CHECK(IsReuseOf(0, notebooks.Execute("b", "id", reject)));
 }
 
-TEST_CASE("a command whose events are erased is still told from another one", "[not-leader]") {
+TEST_CASE("a command whose events are erased is still told from another one") {
   const OpenStore open;
   const std::vector<NewEvent> events = {{"a", "T"}, {"b", "T"}};
   Must(open.store.Append(events, {"id"}));

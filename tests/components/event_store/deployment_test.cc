@@ -9,7 +9,7 @@
 namespace eventlog::test {
 namespace {
 
-TEST_CASE("a replicated event store survives a failover, and rejects Erase") {
+TEST_CASE("a replicated event store survives a failover") {
   Machines machines;
   Replica leader = machines.Open(&machines.disks[0], "a");
   Replica standby = machines.Open(&machines.disks[1], "b", "a");
@@ -19,7 +19,6 @@ TEST_CASE("a replicated event store survives a failover, and rejects Erase") {
       EventStore::Open(leader.log(), "events", {.topic = {.durability = Durability::kReplicated}}));
   const std::vector<NewEvent> events = {{"a", "Note", "x", {"t"}, kNoStream}, {"a", "Note", "y"}};
   Must(first.Append(events, {"id"}));
-  CHECK(absl::IsUnimplemented(first.Erase({.tag = "t"}).status()));
   Must(Aggregates<Notebook>(first, {1, "1"}).Load("a"));
   Must(first.Subscribe({.name = "view", .after = 1}));
   machines.Run(leader, absl::Seconds(1));
@@ -76,7 +75,7 @@ Image WriteGoldenStore() {
   return ImageOf(disk);
 }
 
-TEST_CASE("the golden event store opens with its index, snapshot and command IDs", "[not-leader]") {
+TEST_CASE("the golden event store opens with its index, snapshot and command IDs") {
   MemoryFileSystem disk;
   WriteImage(Golden("event_store", ToBytes(WriteGoldenStore())), &disk);
   const OpenStore open(
@@ -96,8 +95,7 @@ TEST_CASE("the golden event store opens with its index, snapshot and command IDs
   CHECK(notebook.applied == 0);
 }
 
-TEST_CASE("the golden partial erasure keeps its version and the subject of its command",
-          "[not-leader]") {
+TEST_CASE("the golden partial erasure keeps its version and the subject of its command") {
   SimulatedDisk written;
   OpenStore writer({.directory = "log", .background_thread = false, .file_system = &written});
   writer.Add("a", "x", {"t"}, "erased");

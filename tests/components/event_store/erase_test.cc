@@ -103,8 +103,7 @@ TEST_CASE("recovery finishes an erasure after a power loss or a kill at any call
   CHECK(finished + 12 > crashes.size());
 }
 
-TEST_CASE("an erasure that runs out of space hides its events, and the next one finishes it",
-          "[not-leader]") {
+TEST_CASE("an erasure that runs out of space hides its events, and the next one finishes it") {
   StoreWithSecrets secrets;
   const EventStore& store = secrets.open.store;
   int drafts_left = GENERATE(0, 1, 2, 3);
@@ -138,15 +137,14 @@ struct InterruptedNotebook {
   }
 };
 
-TEST_CASE("a load that overlaps an erasure saves no snapshot", "[not-leader]") {
+TEST_CASE("a load that overlaps an erasure saves no snapshot") {
   StoreWithSecrets secrets;
   InterruptedNotebook::hook = [&] { secrets.open.Erase({.tag = "ann"}); };
   Must(Aggregates<InterruptedNotebook>(secrets.open.store, {1, "2"}).Load("mixed"));
   CHECK(FilesWithSecret(secrets.disk) == Texts());
 }
 
-TEST_CASE("every subscription receives an erasure notice in order, and the stream starts anew",
-          "[not-leader]") {
+TEST_CASE("every subscription receives an erasure notice in order, and the stream starts anew") {
   const OpenStore open;
   open.Add("a", "0");
   const int64_t version = open.Add("a", "1");
@@ -161,7 +159,7 @@ TEST_CASE("every subscription receives an erasure notice in order, and the strea
   CHECK(PollOnce(&rebuilt) == Texts{"-a", "2"});
 }
 
-TEST_CASE("an erasure changes the version of exactly the streams that it changes", "[not-leader]") {
+TEST_CASE("an erasure changes the version of exactly the streams that it changes") {
   const OpenStore open;
   const Aggregates<Notebook> notebooks(open.store);
   const int64_t first = open.Add("a", "0", {"first"});
@@ -189,7 +187,7 @@ TEST_CASE("an erasure changes the version of exactly the streams that it changes
   CHECK(version == Must(open.store.Describe()).head);
 }
 
-TEST_CASE("an erasure keeps more command IDs than fit into one write", "[not-leader]") {
+TEST_CASE("an erasure keeps more command IDs than fit into one write") {
   SimulatedDisk disk;
   const OpenStore open(LogOn(&disk));
   const auto id = [](int i) { return std::string(1000, 'c') + std::to_string(i); };
@@ -199,7 +197,7 @@ TEST_CASE("an erasure keeps more command IDs than fit into one write", "[not-lea
   CHECK(FilesWithSecret(disk) == Texts());
 }
 
-TEST_CASE("many erasures of recent events leave few segments", "[not-leader][not-tiny]") {
+TEST_CASE("many erasures of recent events leave few segments", "[not-tiny]") {
   SimulatedDisk disk;
   const OpenStore open(LogOn(&disk));
   for (int i = 0; i < 60; ++i) {
@@ -213,7 +211,7 @@ TEST_CASE("many erasures of recent events leave few segments", "[not-leader][not
   CHECK(ReadAll(open.store).size() == 60);
 }
 
-TEST_CASE("the next backup after an erasure replaces the erased events", "[not-leader]") {
+TEST_CASE("the next backup after an erasure replaces the erased events") {
   StoreWithSecrets secrets;
   Must(secrets.open.log.Backup("backup"));
   Must(secrets.open.log.Close());
@@ -232,7 +230,7 @@ TEST_CASE("the next backup after an erasure replaces the erased events", "[not-l
   secrets.CheckHidden(OpenStore({.directory = "restored", .file_system = &secrets.disk}));
 }
 
-TEST_CASE("an erasure does not conceal lost events from the next backup", "[not-leader]") {
+TEST_CASE("an erasure does not conceal lost events from the next backup") {
   StoreWithSecrets secrets;
   Must(secrets.open.log.Backup("backup"));
   Must(Must(ManagedTopic::Open(secrets.open.log, "events")).Erase({0}));
@@ -240,7 +238,7 @@ TEST_CASE("an erasure does not conceal lost events from the next backup", "[not-
   CHECK(ReasonOf(secrets.open.log.Backup("backup")) == ErrorReason::kDurableDataMissing);
 }
 
-TEST_CASE("an erasure reaches a snapshot that lookups no longer find", "[not-leader]") {
+TEST_CASE("an erasure reaches a snapshot that lookups no longer find") {
   SimulatedDisk disk;
   OpenStore open(LogOn(&disk));
   open.Add("a", "SECRET");
@@ -253,7 +251,7 @@ TEST_CASE("an erasure reaches a snapshot that lookups no longer find", "[not-lea
   CHECK(FilesWithSecret(disk) == Texts());
 }
 
-TEST_CASE("an erasure is complete after either topic of the store was deleted", "[not-leader]") {
+TEST_CASE("an erasure is complete after either topic of the store was deleted") {
   StoreWithSecrets secrets;
   const std::string topic = GENERATE("events", "events.snapshots");
   Must(secrets.open.log.DeleteTopic(topic));
@@ -261,7 +259,7 @@ TEST_CASE("an erasure is complete after either topic of the store was deleted", 
   CHECK(FilesWithSecret(secrets.disk) == Texts());
 }
 
-TEST_CASE("EraseAll rewrites each segment once, and Open does not wait for it", "[not-leader]") {
+TEST_CASE("EraseAll rewrites each segment once, and Open does not wait for it") {
   StoreWithSecrets secrets;
   int rewrites = 0;
   secrets.faults.Intercept([&](const FaultFileSystem::Call& call) {
@@ -280,8 +278,7 @@ TEST_CASE("EraseAll rewrites each segment once, and Open does not wait for it", 
   secrets.CheckHidden(secrets.open);
 }
 
-TEST_CASE("an erasure is unfinished as long as a replaced segment cannot be deleted",
-          "[not-leader]") {
+TEST_CASE("an erasure is unfinished as long as a replaced segment cannot be deleted") {
   StoreWithSecrets secrets;
   const std::string partition = GENERATE("1-0", "2-0");
   secrets.faults.Intercept([partition](const FaultFileSystem::Call& call) {
@@ -320,8 +317,7 @@ TEST_CASE("guests and read-only logs drop their cached copies of erased events")
   }
 }
 
-TEST_CASE("a read in a read-only log outlasts erasures of other events, but not of its own",
-          "[not-leader]") {
+TEST_CASE("a read in a read-only log outlasts erasures of other events, but not of its own") {
   const TempDir directory;
   const OpenStore writer({.directory = directory.path()});
   writer.Add("a", "kept");
@@ -350,7 +346,7 @@ TEST_CASE("a read in a read-only log outlasts erasures of other events, but not 
   CHECK(seen == (last.tag == "other" ? Texts{"kept", "early", "late", "late"} : Texts{"kept"}));
 }
 
-TEST_CASE("a read-only log never combines an erasure with an earlier head", "[not-leader]") {
+TEST_CASE("a read-only log never combines an erasure with an earlier head") {
   const TempDir directory;
   const OpenStore writer({.directory = directory.path()}, kSmallSegments);
   int holder = 0;
@@ -377,7 +373,7 @@ TEST_CASE("a read-only log never combines an erasure with an earlier head", "[no
   CHECK(seen == Texts{std::to_string(holder)});
 }
 
-TEST_CASE("a read-only log uses the snapshots that an erasure has not deleted", "[not-leader]") {
+TEST_CASE("a read-only log uses the snapshots that an erasure has not deleted") {
   const TempDir directory;
   const OpenStore writer({.directory = directory.path()});
   const auto load = [](const OpenStore& open, const std::string& stream) {

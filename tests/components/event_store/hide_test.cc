@@ -19,8 +19,8 @@ bool HasText(SimulatedDisk& disk, const std::string& text) {
   });
 }
 
-TEST_CASE("hidden events stay on disk until their deadline, and are then reported and removed",
-          "[not-leader]") {
+TEST_CASE("hidden events that are on disk after their deadline are reported and removed",
+          "[once]") {
   using State = ErasureSummary::State;
   SimulatedDisk disk;
   ManualClock clock;

@@ -101,8 +101,7 @@ TEST_CASE_METHOD(CopyingView, "a rejected event stops or blocks a projection, or
   CHECK(Read() == Texts{"a"});
 }
 
-TEST_CASE_METHOD(CopyingView, "a projection stops at an erasure unless it handles it",
-                 "[not-leader]") {
+TEST_CASE_METHOD(CopyingView, "a projection stops at an erasure unless it handles it") {
   open.Add("s", "a");
   open.Erase({.stream = "other"});
   ProjectionOptions options = Options();

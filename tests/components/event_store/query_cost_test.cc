@@ -117,6 +117,24 @@ int64_t BytesRead() {
   return bytes;
 }
 
+TEST_CASE("a stream that key summaries list is read in both directions, in pages", "[once]") {
+  OpenStore open({.memory = true, .background_thread = false}, kSmallSegments);
+  const std::string padding(1000, ' ');
+  Texts expected;
+  for (int i = 0; i < 3000; ++i) {
+    const std::string data = std::to_string(i) + padding;
+    const bool is_wanted = i % 23 == 0 || (i > 1000 && i < 1100);  // too many for a summary
+    Must(open.store.Append({{is_wanted ? "wanted" : "other", "Note", data}}));
+    if (is_wanted) expected.push_back(data);
+    if (i % 500 == 0) Must(open.log.RunMaintenance());
+  }
+  const int64_t limit = GENERATE(1, 2, 7, 1000);
+  CHECK(ReadAll(open.store, {{.stream = "wanted"}}, {.limit = limit}) == expected);
+  std::reverse(expected.begin(), expected.end());
+  CHECK(ReadAll(open.store, {{.stream = "wanted"}}, {.limit = limit, .backwards = true}) ==
+        expected);
+}
+
 TEST_CASE("a filter with a rare tag and a common type reads only the events of the tag", "[once]") {
   if (BytesRead() < 0) return;  // only Linux counts them
   const TempDir directory;

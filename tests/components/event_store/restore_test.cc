@@ -80,6 +80,8 @@ TEST_CASE("the positions that restores have skipped are not lag", "[not-leader]"
     CHECK(health.lag == lag);
     CHECK(health.is_stuck == (i == 2));
     CHECK(Must(open.log.DescribeGroup("view")).partitions.at(0).lag == lag);
+    CHECK(Must(Must(open.log.NewConsumer({.assignment = {TopicPartition{"events", 0}}})).Lag()) ==
+          lag + 1);
     for (int added = 0; added < 3 * i; ++added) open.Add(added == 1 ? "waiting" : "b", "");
     Must(open.log.Backup(root / "backup" + std::to_string(i)));
     Must(Log::Restore(root / "backup" + std::to_string(i), root / std::to_string(i + 1)));

@@ -1,13 +1,17 @@
 // Tests that clients cannot make the server's memory grow without bound.
 #include <zstd.h>
 
+#include "client/handle_access.h"
 #include "components/cli/tool.h"
 #include "components/kafka/ask.h"
 #include "components/kafka/client.h"
 #include "components/kafka/requests.h"
+#include "engine/engine.h"
+#include "engine/topics/open_topics.h"
 #include "eventlog/kafka_server.h"
 #include "eventlog/testing/manual_clock.h"
 #include "kafka/protocol/cluster_messages.h"
+#include "kafka/transactions/producers.h"
 #include "support/catch.h"
 #include "support/held_calls.h"
 #include "support/temp_dir.h"
@@ -115,6 +119,35 @@ TEST_CASE("a restarted server does not load expired producers, but finds a retri
     REQUIRE(log.Close().ok());
     clock.Advance(absl::Hours(13));
   }
+}
+
+TEST_CASE("a running server keeps the producer snapshot current and small", "[kafka][once]") {
+  const test::TempDir directory;
+  Log log = *Log::Open({.directory = directory.path()});
+  const Topic topic = *log.OpenTopic("t", {.durability = Durability::kProcess});
+  const auto engine = internal::HandleAccess::State(log);
+  const auto state = *engine->topics().Find("t");
+  Producers producers;
+  const auto send = [&](int64_t id, int32_t sequence) {
+    const internal::BatchHeader batch = {.writer = {id, 0}, .base_sequence = sequence};
+    const auto append = [&topic](const internal::Appended&) {
+      const int64_t offset = topic.Append({.value = std::string(8000, 'v')})->offset;
+      return Producers::Result{ErrorCode::kNone, {offset, offset + 1}};
+    };
+    REQUIRE(producers.Append(state, 0, batch, false, append).code == ErrorCode::kNone);
+  };
+  for (int64_t id = 1; id <= 6000; ++id) send(id, 0);
+  for (int32_t sequence = 0; sequence < 8; ++sequence) send(0, sequence);
+  REQUIRE(log.RunMaintenance().ok());
+  const internal::ProducerSnapshots& snapshots = *engine->producer_snapshots();
+  const internal::Partition& partition = *state->partition(0);
+  REQUIRE(snapshots.IsBehind(partition));
+  producers.Expire(engine->log_time().Now());
+  CHECK_FALSE(snapshots.IsBehind(partition));
+  REQUIRE(snapshots.Find(partition, {0, 0}).size() == 5);
+  CHECK(snapshots.Find(partition, {0, 0}).back().base_offset == 6007);
+  CHECK(snapshots.Find(partition, {1006, 0}).size() == 1);
+  CHECK(snapshots.Find(partition, {1005, 0}).empty());
 }
 
 TEST_CASE("serve rejects an endless file of users", "[kafka][once]") {

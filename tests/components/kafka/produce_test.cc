@@ -4,6 +4,7 @@
 
 #include "components/kafka/client.h"
 #include "components/kafka/requests.h"
+#include "components/kafka/transactional_producer.h"
 #include "eventlog/kafka_server.h"
 #include "eventlog/replica.h"
 #include "eventlog/testing/fault_network.h"
@@ -17,7 +18,9 @@ constexpr int16_t kVersion = 9;
 
 struct DiskServer {
   DiskServer() {
-    for (int32_t i = 0; i < kPartitions; ++i) {
+    Client client(server.address());  // the first idempotent batch creates the producer snapshots
+    REQUIRE(Produce(&client, "t", BatchOf({"first"}, 100, 0)).base_offset == 0);
+    for (int32_t i = 1; i < kPartitions; ++i) {
       REQUIRE(topic.Append({.value = "first", .partition = i}).ok());
     }
   }
@@ -67,6 +70,32 @@ TEST_CASE_METHOD(DiskServer, "partitions, pipelined requests and connections sha
     }
   }
   CHECK(disk.calls() <= 2);
+}
+
+TEST_CASE_METHOD(DiskServer,
+                 "on a slow disk, the markers of a transaction are written concurrently",
+                 "[kafka][once]") {
+  TransactionalProducer producer(server.address(), "p");
+  const auto [id, epoch] = producer.producer();
+  const std::string batch = BatchOf({"v"}, id, 0, epoch, /*transactional=*/true);
+  ProduceRequest request = ProduceTo("t", batch);
+  request.transactional_id = "p";
+  for (int32_t i = 1; i < kPartitions; ++i) {
+    request.topics[0].partitions.push_back({i, BytesInFrame{batch}});
+  }
+  producer.client()->Call<ProduceResponse>(request, 12);
+  // The first fsync is slow, and the second one waits for the third to begin.
+  const auto syncs = std::make_shared<std::atomic<int>>(0);
+  disk.files()->Intercept([syncs](const FaultFileSystem::Call& call) {
+    if (call.name != "SyncData" || !call.path.contains("segments/1-")) return absl::OkStatus();
+    const int number = ++*syncs;
+    if (number == 1) std::this_thread::sleep_for(std::chrono::milliseconds(30));
+    while (number == 2 && *syncs == 2) std::this_thread::yield();
+    return absl::OkStatus();
+  });
+  CHECK(producer.End(/*commits=*/true) == ErrorCode::kNone);
+  CHECK(*syncs >= kPartitions);
+  for (int32_t i = 0; i < kPartitions; ++i) CHECK(topic.GetWatermarks(i)->high_watermark == 3);
 }
 
 TEST_CASE_METHOD(DiskServer, "a request that follows a Produce sees its records", "[kafka][once]") {

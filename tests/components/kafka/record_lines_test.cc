@@ -121,7 +121,7 @@ TEST_CASE("POST /records.jsonl reports the number of an invalid line", "[kafka]"
   };
   const std::pair<std::string, std::string> wrong[] = {
       {R"({"topic": "a", "value": )", "invalid JSON"},
-      {std::string(R"({"topic": "a", "value": "b"})") + '\0' + R"("\q": 1)", "a NUL"},
+      {std::string(R"({"topic": "a", "value": "b"})") + '\0' + R"("\q": 1)", "unexpected NUL byte"},
       {R"({"value": "b"})", "an object with a topic"},
       {R"([{"topic": "a", "value": "b"}])", "an object with a topic"},
       {R"({"topic": "a b", "value": "b"})", "a b"},

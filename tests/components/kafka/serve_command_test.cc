@@ -13,6 +13,7 @@
 #include "kafka/protocol/admin_messages.h"
 #include "kafka/protocol/cluster_messages.h"
 #include "support/catch.h"
+#include "support/paths.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -33,6 +34,14 @@ TEST_CASE("serve runs a command against a temporary broker and returns its exit 
   CHECK(result.out.starts_with("at 127.0.0.1:"));
   const char* const has_url = "[ $KAFKA_SCHEMA_REGISTRY_URL = http://$KAFKA_BOOTSTRAP_SERVERS ]";
   CHECK(RunTool({"serve", "--memory", "--", "sh", "-c", has_url}).exit_code == 0);
+  const auto overwrites = [&](const std::string& kept) {
+    return RunTool({"serve", "--memory", "--", "env", "KAFKA_SCHEMA_REGISTRY_URL=http://preset",
+                    "EVENTLOG_KEEP_VARIABLES=" + kept, BuiltPath("bin/eventlog"), "serve",
+                    "--memory", "--", "sh", "-c", has_url})
+               .exit_code == 0;
+  };
+  CHECK(overwrites(""));
+  CHECK_FALSE(overwrites("KAFKA_SCHEMA_REGISTRY_URL"));
   // The command behaves as under a shell: brackets in arguments are kept, and SIGPIPE is not
   // ignored.
   CHECK(RunTool({"serve", "--memory", "--", "sh", "-c", "[ -n \"$KAFKA_BOOTSTRAP_SERVERS\" ]"})

@@ -93,6 +93,48 @@ TEST_CASE("Fetch returns the first batch even if max_bytes is 0", "[kafka]") {
   CHECK(ValuesOf(client.Call<FetchResponse>(request, 11)) == "a ");
 }
 
+TEST_CASE("Fetch returns a mix of small and large batches intact", "[kafka]") {
+  const test::TempDir directory;
+  Service service({.directory = directory.path()});
+  const Topic topic = *service.log.CreateTopic("t");
+  Client client(service.server.address());
+  std::string expected;
+  for (std::size_t i = 0; i < 150; ++i) {
+    const std::string value(i % 3 == 1 ? 10 : 20'000 + i, static_cast<char>('a' + i % 26));
+    REQUIRE(Produce(&client, "t", BatchOf({value})).error_code == ErrorCode::kNone);
+    expected += value + " ";
+  }
+  FetchRequest request = FetchFrom("t", 0, 0);
+  request.max_bytes = request.topics[0].partitions[0].max_bytes = 4 << 20;
+  CHECK((ValuesOf(client.Call<FetchResponse>(request, 11)) == expected));
+}
+
+TEST_CASE("Fetch reads past a large batch only if one more fits, or min_bytes needs it",
+          "[kafka][once]") {
+  const test::TempDir directory;
+  FaultFileSystem files(FileSystem::Posix());
+  const std::string large(600'000, 'a');
+  {
+    Service service({.directory = directory.path()});
+    REQUIRE(service.log.CreateTopic("t").ok());
+    Client client(service.server.address());
+    for (int i = 0; i < 3; ++i) REQUIRE(Produce(&client, "t", BatchOf({large})).base_offset == i);
+  }
+  Service service({.directory = directory.path(), .file_system = &files});
+  Client client(service.server.address());
+  std::atomic<int> reads = 0;
+  files.Intercept([&reads](const FaultFileSystem::Call& call) {
+    if (call.name == "ReadAt" && call.path.ends_with(".log")) ++reads;
+    return absl::OkStatus();
+  });
+  FetchRequest request = FetchFrom("t", 0, /*max_wait_ms=*/3'600'000);
+  CHECK((ValuesOf(client.Call<FetchResponse>(request, 11)) == large + " "));
+  CHECK(reads == 1);
+  request.min_bytes = 1 << 20;
+  CHECK((ValuesOf(client.Call<FetchResponse>(request, 11)) == large + " "));
+  files.Heal();
+}
+
 TEST_CASE("Fetch returns no record twice if a compaction merges its batches", "[kafka][once]") {
   const test::TempDir directory;
   FaultFileSystem files(FileSystem::Posix());
@@ -305,9 +347,12 @@ TEST_CASE("a retry after a restart is recognized although many records follow th
           "[kafka][once]") {
   const test::TempDir directory;
   const bool continues = GENERATE(false, true);  // whether a later batch follows these records
+  const std::string timestamps = GENERATE("CreateTime", "LogAppendTime");
   {
     Service service({.directory = directory.path()});
-    const Topic topic = *service.log.OpenTopic("t", {.segment_bytes = 4 << 20});
+    TopicOptions options = {.segment_bytes = 4 << 20};
+    options.configs = {{"kafka.message.timestamp.type", timestamps}};
+    const Topic topic = *service.log.OpenTopic("t", options);
     Client client(service.server.address());
     CHECK(Produce(&client, "t", BatchOf({"a", "b"}, 7, 0)).base_offset == 0);
     const std::string value(500'000, 'v');
@@ -321,6 +366,37 @@ TEST_CASE("a retry after a restart is recognized although many records follow th
   CHECK(Produce(&client, "t", BatchOf({"a", "b"}, 7, 0)).base_offset == 0);
   CHECK(Produce(&client, "t", BatchOf({"c"}, 7, 2)).base_offset == 52);
   CHECK(Produce(&client, "t", BatchOf({"d"}, 7, 3)).base_offset == 53);
+}
+
+TEST_CASE("a retry after a restart is recognized although the original was deleted",
+          "[kafka][not-leader]") {
+  const test::TempDir directory;
+  {
+    Service service({.directory = directory.path()});
+    REQUIRE(service.log.CreateTopic("t").ok());
+    Client client(service.server.address());
+    CHECK(Produce(&client, "t", BatchOf({"a", "b"}, 7, 0)).base_offset == 0);
+    CHECK(Produce(&client, "t", BatchOf({"c"}, 7, 2)).base_offset == 2);
+    CHECK(Produce(&client, "t", BatchOf({"idle"}, 8, 0)).base_offset == 3);
+  }
+  const int64_t deleted = GENERATE(2, 4);
+  for (const int64_t before : {int64_t{1}, deleted}) {  // without a server
+    Log log = *Log::Open({.directory = directory.path()});
+    REQUIRE(log.OpenTopic("t")->DeleteRecords(0, before).ok());
+  }
+  Service service({.directory = directory.path()});
+  Client client(service.server.address());
+  CHECK(Produce(&client, "t", BatchOf({"a", "b"}, 7, 0)).base_offset == 0);
+  CHECK(Produce(&client, "t", BatchOf({"b"}, 7, 1)).error_code ==
+        ErrorCode::kOutOfOrderSequenceNumber);
+  CHECK(Produce(&client, "t", BatchOf({"c"}, 7, 2)).base_offset == 2);
+  CHECK(Produce(&client, "t", BatchOf({"d"}, 7, 3)).base_offset == 4);
+  CHECK(Produce(&client, "t", BatchOf({"back"}, 8, 1)).base_offset == 5);
+
+  REQUIRE(service.log.DeleteTopic("t").ok());
+  REQUIRE(service.log.CreateTopic("t").ok());
+  CHECK(Produce(&client, "t", BatchOf({"a", "b"}, 7, 0)).base_offset == 0);
+  CHECK(ValuesOf(client.Call<FetchResponse>(FetchFrom("t", 0, 0), 11)) == "a b ");
 }
 
 TEST_CASE("Fetch returns a compressed batch exactly as it was produced", "[kafka][not-leader]") {

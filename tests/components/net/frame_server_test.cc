@@ -3,6 +3,7 @@
 
 #include <malloc.h>
 
+#include <algorithm>
 #include <future>
 #include <memory>
 #include <string>
@@ -17,18 +18,19 @@ namespace eventlog::net {
 namespace {
 
 // Echoes each frame, sending its second half without copying.
+void EchoFrame(const Peer& /*peer*/, const PinnedBytes& frame, FrameServer::Reply reply) {
+  const std::size_t half = frame.bytes.size() / 2;
+  Answer response(std::string(frame.bytes.substr(0, half)));
+  response.inserts.push_back({half, {frame.bytes.substr(half), frame.pin}});
+  reply(std::move(response));
+}
+
 class EchoPort {
  public:
-  EchoPort() {
+  explicit EchoPort(FrameServer::Handler handler = EchoFrame) {
     FrameServerOptions options = {.host = "127.0.0.1"};
     options.max_frame_bytes = options.max_memory_bytes = 8 << 20;
-    frames_ = *FrameServer::Listen(
-        &loop_, options, [](const Peer&, const PinnedBytes& frame, FrameServer::Reply reply) {
-          const std::size_t half = frame.bytes.size() / 2;
-          Answer response(std::string(frame.bytes.substr(0, half)));
-          response.inserts.push_back({half, {frame.bytes.substr(half), frame.pin}});
-          reply(std::move(response));
-        });
+    frames_ = *FrameServer::Listen(&loop_, options, std::move(handler));
     thread_ = std::thread([this] { loop_.Run(); });
   }
   ~EchoPort() {
@@ -76,6 +78,32 @@ TEST_CASE("FrameServer sends a response intact when it mixes copied and zero-cop
     writer.join();
     CHECK(response == Framed(frame));
   }
+}
+
+TEST_CASE("FrameServer releases borrowed bytes although the client does not read them", "[net]") {
+  constexpr std::size_t kPieces = 1000;  // more than one system call sends
+  // The larger response exceeds the socket's buffers.
+  const std::size_t piece_bytes = GENERATE(as<std::size_t>(), 10, 32'000);
+  auto text = std::make_shared<std::string>();
+  for (std::size_t i = 0; i < kPieces; ++i) text->append(piece_bytes, static_cast<char>(i));
+  const std::string expected = Framed("<" + std::string(text->rbegin(), text->rend()) + ">");
+  std::promise<bool> is_released;
+  const auto respond = [&](const Peer&, const PinnedBytes&, FrameServer::Reply reply) {
+    Answer response("<>");
+    for (std::size_t i = kPieces; i-- > 0;) {
+      const auto piece = std::string_view(*text).substr(i * piece_bytes, piece_bytes);
+      response.inserts.push_back({1, {piece, text, /*is_borrowed=*/true}});
+    }
+    reply(std::move(response));
+    is_released.set_value(text.use_count() == 1);
+  };
+  std::future<bool> released = is_released.get_future();
+  EchoPort port(respond);
+  const auto client = port.Connect();
+  client->Write(Framed("?"));
+  REQUIRE(released.get());
+  std::fill(text->begin(), text->end(), '!');
+  CHECK((client->Read(expected.size()) == expected));
 }
 
 TEST_CASE("an idle FrameServer connection holds no request or response buffers", "[net]") {

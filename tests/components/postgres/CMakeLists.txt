@@ -6,9 +6,11 @@ if(NOT TARGET eventlog_postgres OR NOT POSTGRES_PROGRAMS)
   return()
 endif()
 eventlog_test(postgres
-  disconnect_test.cc kills_test.cc outbox_test.cc unresponsive_test.cc sink_test.cc)
+  coordinator_test.cc disconnect_test.cc kills_test.cc outbox_test.cc
+  unresponsive_test.cc sink_test.cc)
 target_compile_definitions(postgres_tests PRIVATE EVENTLOG_POSTGRES="${POSTGRES_PROGRAMS}")
-target_link_libraries(postgres_tests PRIVATE eventlog_postgres PostgreSQL::PostgreSQL)
+target_link_libraries(postgres_tests PRIVATE
+  eventlog_postgres eventlog_replication PostgreSQL::PostgreSQL)
 find_program(PGBOUNCER pgbouncer HINTS /usr/sbin)
 if(NOT PGBOUNCER)
   message(STATUS "PostgreSQL is not tested with a pooler: ./dev setup servers installs pgbouncer")

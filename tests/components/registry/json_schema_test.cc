@@ -125,6 +125,19 @@ TEST_CASE("JSON Schema references are followed through cycles and documents", "[
   CHECK(absl::IsFailedPrecondition(CheckReads(*integers, *numbers)));
 }
 
+TEST_CASE("fractional factors and references to anchors are checked", "[kafka]") {
+  CHECK(JsonChange("{'multipleOf': 0.3}", "{'multipleOf': 0.1}").ok());
+  CHECK(absl::IsFailedPrecondition(JsonChange("{'multipleOf': 0.5}", "{'multipleOf': 0.2}")));
+  for (const std::string anchor : {"'$anchor': 'n'", "'$id': '#n'"}) {
+    const auto with = [&anchor](const std::string& type) {
+      return OpenObject("'a': {'$ref': '#n'}",
+                        ", '$defs': {'b': {" + anchor + ", 'type': '" + type + "'}}");
+    };
+    CHECK(JsonChange(with("integer"), with("number")).ok());
+    CHECK(absl::IsFailedPrecondition(JsonChange(with("number"), with("integer"))));
+  }
+}
+
 TEST_CASE("a JSON Schema change that cannot be decided is unchecked", "[kafka]") {
   const std::string patterns = ", 'patternProperties': {'a|b': {'type': 'null'}}";
   const std::pair<std::string, std::string> changes[] = {
@@ -132,7 +145,7 @@ TEST_CASE("a JSON Schema change that cannot be decided is unchecked", "[kafka]")
       {"{'type': 'null'}", "{'$ref': '#anchor'}"},
       {"{'type': 'null'}", "{'$ref': '#'}"},
       {"{'type': 'null'}", "{'anyOf': [{'$ref': '#'}, {'$ref': '#', 'title': 'b'}]}"},
-      {"{'multipleOf': 0.5}", "{'multipleOf': 0.2}"},
+      {"{'multipleOf': 1}", "{'multipleOf': 0}"},
       {"{'const': 1}", "{'enum': [1, 2]}"},
       {ClosedObject("", patterns), ClosedObject("'a': {'type': 'string'}", patterns)}};
   for (const auto& [before, after] : changes) {

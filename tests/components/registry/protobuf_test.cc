@@ -142,6 +142,13 @@ TEST_CASE("compatible Protobuf changes are accepted", "[kafka]") {
   }
 }
 
+TEST_CASE("the types that Confluent's registry predefines need no reference", "[kafka]") {
+  const std::string money = MessageWith("google.type.Money a = 1;");
+  CHECK(ProtoChange(money, MessageWith("optional .google.type.Money a = 1;")).ok());
+  CHECK(ProtoChange(MessageWith("int32 a = 1;"), MessageWith("google.type.Month a = 1;")).ok());
+  CheckProtoRejects(money, MessageWith("confluent.type.Decimal a = 1;"), "NAMED_TYPE_CHANGED");
+}
+
 TEST_CASE("a Protobuf change that cannot be decided is unchecked", "[kafka]") {
   const std::pair<std::string, std::string> changes[] = {
       {MessageWith("one.Type a = 1;"), MessageWith("other.Type a = 1;")},

@@ -148,8 +148,7 @@ TEST_CASE("a verbose compatibility check explains why a schema is incompatible",
   CHECK(CodeOf(broker, "PUT /config/a", R"({"compatibility": "SOME"})") == 42203);
 }
 
-TEST_CASE("a breaking JSON Schema or Protobuf change is rejected, and an unchecked one is accepted",
-          "[kafka]") {
+TEST_CASE("a breaking or unchecked JSON Schema or Protobuf change is rejected", "[kafka]") {
   const TestBroker broker;
   const auto [type, old, breaking, compatible, unchecked] =
       GENERATE(table<std::string, std::string, std::string, std::string, std::string>(
@@ -169,7 +168,13 @@ TEST_CASE("a breaking JSON Schema or Protobuf change is rejected, and an uncheck
   CHECK(Ask(broker, check, schema(compatible))["is_compatible"] == true);
   CHECK(Ask(broker, add, schema(compatible))["version"] == 2);
   CHECK(CodeOf(broker, check, schema(unchecked)) == 42201);
+  const json rejected = Ask(broker, add, schema(unchecked), 422);
+  CHECK(rejected["error_code"] == 42201);
+  CHECK_THAT(rejected["message"].get<std::string>(),
+             Catch::Contains("cannot check") && Catch::Contains("PUT /config/a"));
+  Ask(broker, "PUT /config/a", R"({"compatibility": "NONE"})");
   CHECK(Ask(broker, add, schema(unchecked))["version"] == 3);
+  Ask(broker, "PUT /config/a", R"({"compatibility": "BACKWARD"})");
   CHECK(Ask(broker, check, schema(unchecked))["is_compatible"] == true);
   CHECK(Ask(broker, "GET /schemas/ids/2")["schemaType"] == type);
   CHECK(CodeOf(broker, add, OrderWith("x")) == 409);

@@ -1,8 +1,10 @@
 eventlog_test(replication
-  copies_test.cc entry_chain_test.cc failover_test.cc faults_test.cc history_test.cc
-  machine_histories_test.cc messages_test.cc protocol_histories_test.cc protocol_test.cc
-  replica_test.cc simulated_replica.cc simulation.cc leadership_test.cc)
-target_link_libraries(replication_tests PRIVATE eventlog_replication eventlog_testing)
+  availability_test.cc copies_test.cc entry_chain_test.cc failover_test.cc faults_test.cc
+  history_test.cc machine_histories_test.cc messages_test.cc protocol_histories_test.cc
+  protocol_test.cc replica_test.cc simulated_replica.cc simulation.cc leadership_test.cc
+  erasure_test.cc operations_test.cc)
+target_link_libraries(replication_tests PRIVATE
+  eventlog_event_store eventlog_replication eventlog_testing)
 
 find_program(OPENSSL openssl)
 if(OPENSSL AND TARGET eventlog_replication_tcp)

@@ -61,17 +61,25 @@ TEST_CASE("an unreliable network loses no acknowledged replicated record", "[rep
   Shop shop;
   Replica first = shop.Open("first");
   Replica second = shop.Open("second");
-  const Topic orders = Shop::Orders(first);
+  REQUIRE(Shop::Orders(first).Append({.value = "the first one"}).ok());
+  // Lost messages can move the leadership.
+  const auto await_leader = [&]() -> Replica& {
+    for (Replica* next = &first;; next = next == &first ? &second : &first) {
+      if (next->AwaitLeadership(absl::Milliseconds(10)).ok()) return *next;
+    }
+  };
   int64_t placed = 0;
   for (uint64_t seed = 1; seed <= 1000; ++seed) {
     shop.network.Disturb(seed);
-    placed += orders.Append({.value = "placed"}).ok() ? 1 : 0;
+    placed += Shop::Orders(await_leader()).Append({.value = "placed"}).ok() ? 1 : 0;
   }
   shop.network.Heal();
-  REQUIRE(orders.Append({.value = "the last one"}).ok());
-  shop.network.Isolate("first");
-  REQUIRE(second.AwaitLeadership(absl::Minutes(1)).ok());
-  CHECK(Shop::Orders(second).GetWatermarks(0)->high_watermark > placed);
+  Replica& leader = await_leader();
+  Replica& standby = &leader == &first ? second : first;
+  REQUIRE(Shop::Orders(leader).Append({.value = "the last one"}).ok());
+  shop.network.Isolate(leader.leader());
+  REQUIRE(standby.AwaitLeadership(absl::Minutes(1)).ok());
+  CHECK(Shop::Orders(standby).GetWatermarks(0)->high_watermark >= placed + 2);
   CHECK(placed > 900);
 }
 

@@ -57,6 +57,32 @@ TEST_CASE("a producer's backlog is replicated in small entries", "[replication]"
   CHECK(largest_step * std::ssize(value) < 3 << 20);
 }
 
+TEST_CASE("a saturating producer gets its results in small rounds", "[replication]") {
+  Machines machines;
+  machines.max_write_bytes = 16 << 20;
+  Replica leader = machines.Open(&machines.disks[0], "a");
+  Replica follower = machines.Open(&machines.disks[1], "b", "a");
+  const int partitions = GENERATE(1, 8);
+  const Topic topic = *leader.log().OpenTopic("t", {.partitions = partitions});
+  machines.Run(leader, absl::Seconds(2));
+  int64_t results = 0;
+  int64_t most_unreported = 0;  // records that were replicated, but whose callback had not run
+  const auto on_result = [&](const absl::StatusOr<RecordMetadata>& result) {
+    int64_t replicated = 0;
+    for (int i = 0; i < partitions; ++i) replicated += topic.GetWatermarks(i)->high_watermark;
+    most_unreported = std::max(most_unreported, replicated - results);
+    results += result.ok() ? 1 : 0;
+  };
+  Producer producer = *leader.log().NewProducer({.buffer_bytes = 12 << 20});
+  const std::string value(16 << 10, 'v');
+  for (int i = 0; i < 1024; ++i) {
+    REQUIRE(producer.Send(topic, {.value = value, .partition = i % partitions}, on_result).ok());
+  }
+  REQUIRE(producer.Flush().ok());
+  CHECK(results == 1024);
+  CHECK(most_unreported * std::ssize(value) < 5 << 20);
+}
+
 TEST_CASE("a follower that lags because its disk is full lets another follower become the leader",
           "[replication]") {
   Machines machines;
@@ -84,7 +110,10 @@ TEST_CASE("a follower that lags because its disk is full lets another follower b
   CHECK(others[full - 1].lag() > absl::Seconds(10));
   CHECK(others[2 - full].lag() < absl::Seconds(5));
   machines.network.Isolate("a");
-  CHECK(others[2 - full].AwaitLeadership(absl::Minutes(2)).ok());
+  // It is elected, but the full follower does not count as a second copy.
+  CHECK(absl::IsDeadlineExceeded(others[2 - full].AwaitLeadership(absl::Seconds(15))));
+  REQUIRE(others[2 - full].SetMinInSync(1).ok());
+  CHECK(others[2 - full].AwaitLeadership(absl::Seconds(15)).ok());
   CHECK(EndOf(others[2 - full], "t") == 6);
 }
 

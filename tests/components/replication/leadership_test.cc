@@ -188,11 +188,13 @@ TEST_CASE("the leader keeps working if the coordinator loses or rolls back the s
   machines.Run(leader, absl::Seconds(20));
   const Coordinator::Entry old = coordinator.entry;
   machines.Run(leader, absl::Seconds(20));
-  const bool nobody_leads = GENERATE(false, true);
-  if (nobody_leads) {
+  if (GENERATE(false, true)) {
+    const bool nobody_leads = GENERATE(false, true);
     coordinator.is_away = true;
+    if (nobody_leads) machines.network.Isolate("b");
     machines.Run(leader, absl::Minutes(1));
-    CHECK(leader.leader().empty());
+    CHECK(leader.leader().empty() == nobody_leads);
+    machines.network.Heal();
     coordinator.is_away = false;
   }
   coordinator.entry = GENERATE(false, true) ? old : Coordinator::Entry();
@@ -224,15 +226,17 @@ TEST_CASE("a replica is not overwritten by a new leader that lacks its committed
   first = Replica();
   coordinator.entry = {};
   second = open(1, "b");
-  REQUIRE(second.AwaitLeadership(absl::Minutes(1)).ok());
+  CHECK_THAT(second.AwaitLeadership(absl::Minutes(1)).ToString(),
+             Catch::Contains("replica a may have more records"));
+  REQUIRE(second.ForceLeadership().ok());
+  REQUIRE(second.AwaitLeadership(absl::Seconds(1)).ok());
   AppendTo(second, 1, "new");
   first = open(0, "a");
-  const absl::Status refused = first.AwaitLeadership(absl::Seconds(5));
-  CHECK(refused.message().find("lacks committed entries") != std::string::npos);
+  CHECK(ReasonOf(first.AwaitLeadership(absl::Seconds(5))) == ErrorReason::kWrongLog);
   CHECK(LastIn(first) == "alone");
 }
 
-TEST_CASE("if the coordinator loses its data, an up-to-date replica is elected over a stale one",
+TEST_CASE("if the coordinator loses its data, only the most complete replica can be forced",
           "[replication]") {
   Machines machines;
   LossyCoordinator coordinator;
@@ -257,9 +261,78 @@ TEST_CASE("if the coordinator loses its data, an up-to-date replica is elected o
   machines.Run(second, absl::Seconds(3));
   coordinator.is_away = false;
   coordinator.entry = {};
-  REQUIRE(second.AwaitLeadership(absl::Minutes(5)).ok());
+  CHECK(absl::IsDeadlineExceeded(second.AwaitLeadership(absl::Minutes(1))));
+  CHECK_THAT(third.ForceLeadership().ToString(), Catch::Contains("replica b is the most complete"));
+  REQUIRE(second.ForceLeadership().ok());
   machines.Run(second, absl::Seconds(30));
   CHECK(EndOf(third, "t") == 21);
+}
+
+// One replica's link to a coordinator.
+struct CoordinatorLink final : Coordinator {
+  explicit CoordinatorLink(Coordinator* its_inner) : inner(its_inner) {}
+  absl::StatusOr<Entry> Read() override {
+    return is_cut ? absl::UnavailableError("cut") : inner->Read();
+  }
+  absl::StatusOr<int64_t> CompareAndSet(int64_t version, std::string_view value) override {
+    return is_cut ? absl::UnavailableError("cut") : inner->CompareAndSet(version, value);
+  }
+  Coordinator* const inner;
+  bool is_cut = false;
+};
+
+TEST_CASE("a deposed leader that finds the record lost does not overwrite its successor",
+          "[replication]") {
+  Machines machines;
+  LossyCoordinator coordinator;
+  CoordinatorLink links[] = {CoordinatorLink(&coordinator), CoordinatorLink(&coordinator)};
+  const auto open = [&](int machine, const std::string& name) {
+    ReplicaOptions options = machines.network.Node(name);
+    options.coordinator = &links[machine];
+    return *Replica::Open(machines.LogOn(&machines.disks[machine]), options);
+  };
+  Replica first = open(0, "a");
+  Replica second = open(1, "b");
+  AppendTo(first, 1, "both");
+  machines.Run(first, absl::Seconds(20));
+  links[0].is_cut = true;
+  REQUIRE(second.AwaitLeadership(absl::Minutes(1)).ok());
+  AppendTo(second, 1, "of the second");
+  second = Replica();
+  coordinator.entry = {};
+  links[0].is_cut = false;
+  machines.Run(first, absl::Seconds(40));
+  REQUIRE_FALSE(first.log().CheckWritable().ok());
+  SECTION("the successor returns") {
+    second = open(1, "b");
+    REQUIRE(second.AwaitLeadership(absl::Minutes(1)).ok());
+    machines.Run(first, absl::Seconds(5));
+    CHECK(LastIn(first) == "of the second");
+  }
+  SECTION("it is forced to lead") {
+    REQUIRE(first.ForceLeadership().ok());
+    REQUIRE(first.AwaitLeadership(absl::Seconds(1)).ok());
+    AppendTo(first, 2, "of the first");
+    second = open(1, "b");
+    CHECK(ReasonOf(second.AwaitLeadership(absl::Seconds(5))) == ErrorReason::kWrongLog);
+    CHECK(LastIn(second) == "of the second");
+  }
+}
+
+TEST_CASE("a replica leads again if the coordinator is restored to a much older epoch",
+          "[replication]") {
+  Machines machines;
+  LossyCoordinator coordinator;
+  ReplicaOptions options = machines.network.Node("a");
+  options.coordinator = &coordinator;
+  Coordinator::Entry backup;
+  for (int start = 0; start < 3; ++start) {
+    coordinator.entry = start == 2 ? backup : Coordinator::Entry();
+    Replica replica = *Replica::Open(machines.LogOn(&machines.disks[0]), options);
+    REQUIRE(replica.AwaitLeadership(absl::Minutes(1)).ok());
+    AppendTo(replica, 1, "kept");
+    if (start == 0) backup = coordinator.entry;
+  }
 }
 
 struct Pair {

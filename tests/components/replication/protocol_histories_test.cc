@@ -170,6 +170,29 @@ TEST_CASE("a replica removed from the ISR cannot become leader, even if all ISR 
   CHECK_FALSE(machines[kB].Claim().has_value());
 }
 
+TEST_CASE("no removal makes the ISR smaller than its minimum", "[replication]") {
+  Machines machines;
+  machines.record.roster.min_in_sync = 2;
+  machines.Lead(kA);
+  machines.Store(machines[kA].Remove(machines.all[kC].id).value());
+  machines.Ask(kA);
+  CHECK_FALSE(machines[kA].Remove(machines.all[kB].id).has_value());
+}
+
+TEST_CASE("nothing is committed while a recovered ISR is smaller than its minimum",
+          "[replication]") {
+  Machines machines;
+  machines.record.members = {1};
+  machines.record.roster.min_in_sync = 2;
+  machines.Lead(kA);
+  const EntryId order = machines.Append(kA);
+  machines.Follow(kB, kA);
+  CHECK(machines[kA].committed() < order);
+  machines.Store(machines[kA].Add(machines.all[kB].id).value());
+  machines.Ask(kA);
+  CHECK(machines[kA].committed() == order);
+}
+
 TEST_CASE("a follower with a wiped disk ignores a delayed fetch response that would leave a gap",
           "[replication]") {
   Machines machines;

@@ -21,7 +21,10 @@ Simulation::Simulation(uint64_t seed) : random_(seed) {
     replica.id = ++last_id_;
     if (replica.id == 1 || Chance(60)) record_.members.push_back(replica.id);
   }
+  // As after a recovery, the ISR may begin below its minimum.
+  if (replicas_.size() > 2 && Chance(50)) record_.roster.min_in_sync = 2;
   record_.version = 1;
+  record_.address = "leader";
   for (Replica& replica : replicas_) replica.Start();
 }
 
@@ -94,6 +97,9 @@ void Simulation::Settle(Replica* replica) {
   if (protocol->leads() && protocol->committed() > acknowledged_) {
     acknowledged_ = protocol->committed();
     has_changed_ = true;
+    if (std::ssize(record_.members) < record_.roster.min_in_sync) {
+      Fail("an entry is committed with fewer than the minimum of in-sync replicas");
+    }
   }
 }
 
@@ -133,6 +139,8 @@ void Simulation::Ask(Replica* replica) {
 void Simulation::Propose(Replica* replica, const std::optional<Leadership>& change) {
   if (!change.has_value() || Chance(loss_percent_)) return;
   if (change->version == record_.version) {
+    const auto least = std::min<int64_t>(std::ssize(record_.members), record_.roster.min_in_sync);
+    if (std::ssize(change->members) < least) Fail("the ISR has shrunk below its minimum");
     stats_.elections += change->epoch > record_.epoch ? 1 : 0;
     record_ = *internal::DecodeLeadership(Encode(*change));
     record_.version = change->version + 1;
@@ -144,6 +152,7 @@ void Simulation::Propose(Replica* replica, const std::optional<Leadership>& chan
 void Simulation::ChangeMembers(Replica* leader) {
   ReplicaProtocol* const protocol = leader->protocol.get();
   if (protocol->pending().has_value()) return Propose(leader, protocol->pending());
+  if (Chance(15)) return Propose(leader, Chance(70) ? protocol->Offer() : protocol->Renew());
   // A member that has lost its disk will never acknowledge anything again.
   const auto& members = protocol->leadership().members;
   const auto gone = std::find_if(members.begin(), members.end(), [this](ReplicaId member) {

@@ -6,6 +6,7 @@
 #include "eventlog/eventlog.h"
 #include "eventlog/streams.h"
 #include "support/catch.h"
+#include "support/restored_log.h"
 #include "support/worlds.h"
 
 namespace eventlog::test {
@@ -168,6 +169,17 @@ TEST_CASE("StreamsBuilder::Describe uses the format of Kafka Streams") {
         "    Sink: Sink-5 (topic: out)\n"
         "      <-- Count-4\n"
         "\n");
+}
+
+TEST_CASE("the lag of a task excludes the gap of a restore", "[once]") {
+  const TempDir root;
+  Log log = OpenLogWithGap(root);
+  Must(log.OpenTopic("out"));
+  StreamsBuilder builder;
+  builder.Stream<Text, Text>("events").To("out");
+  auto streams =
+      Must(Streams::Start(log, builder, {.application_id = "app", .num_stream_threads = 0}));
+  CHECK(streams.Describe().tasks.at(0).lag == 3);
 }
 
 TEST_CASE("Streams::Describe reports the state, and the lag and record count of each task") {

@@ -8,6 +8,7 @@
 #include "engine/engine.h"
 #include "engine/log_options.h"
 #include "engine/replicas/replica_copier.h"
+#include "engine/replicas/replica_erasures.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "fmt/format.h"
@@ -29,25 +30,37 @@ class Changes final : public internal::Replicas {
     static_cast<void>(make());
     return absl::OkStatus();
   }
-  std::string OtherLeader() const override { return ""; }
   void OnReopen() override {}
-  bool AreInSync(bool /*may_wait*/) override { return true; }
+  bool AreInSync(int32_t /*count*/, bool /*may_wait*/) override { return true; }
+  bool AreAllInSync() const override { return true; }
+  int64_t Term() const override { return 1; }
+  ReplicaSetDescription Describe() const override { return {}; }
+  void OnErasure() override {}
+  absl::Status AwaitErasure(int64_t end) override {
+    if (end <= erased) return absl::OkStatus();
+    return engine->erasures().Execute(std::exchange(erased, end), end);
+  }
+  void SetServer(internal::ReplicaServer /*server*/) override {}
+  void Forward(const internal::ForwardedRequest& /*request*/,
+               internal::ForwardedAnswer /*answer*/) override {}
   absl::Duration RunDue() override { return absl::InfiniteDuration(); }
   void Stop() override {}
 
+  Engine* engine = nullptr;
+  int64_t erased = 0;
   absl::Status refusal;
   std::vector<std::string> all;
 };
 
 struct Replica {
-  explicit Replica(internal::Replicas* its_replicas)
-      : replicas(std::shared_ptr<internal::Replicas>(), its_replicas) {
+  explicit Replica(Changes* its_replicas) : replicas(std::shared_ptr<Changes>(), its_replicas) {
     Open();
   }
   void Open() {
     LogOptions options = {.directory = "log", .background_thread = false, .file_system = &disk};
     REQUIRE(internal::ResolveOptions(&options).ok());
     engine = std::make_shared<Engine>(options, replicas);
+    replicas->engine = engine.get();
     const absl::Status opened = engine->Open();
     INFO(opened);
     REQUIRE(opened.ok());
@@ -62,7 +75,7 @@ struct Replica {
     }
   }
 
-  const std::shared_ptr<internal::Replicas> replicas;
+  const std::shared_ptr<Changes> replicas;
   MemoryFileSystem disk;
   std::shared_ptr<Engine> engine;
   Log log;

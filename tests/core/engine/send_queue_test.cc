@@ -109,17 +109,17 @@ TEST_CASE("a queued record is due when its linger expires or a batch is full", "
   CHECK_FALSE(second.is_first);
   CHECK_FALSE(second.is_unlisted);
   std::vector<PendingAppend> due;
-  fixture.queue->Collect(absl::Seconds(9), false, &due);
+  fixture.queue->Collect(absl::Seconds(9), false, /*room=*/nullptr, &due);
   CHECK(due.empty());
   CHECK(fixture.queue->FinishRound(absl::Seconds(9)) == absl::Seconds(10));
-  fixture.queue->Collect(absl::Seconds(10), false, &due);
+  fixture.queue->Collect(absl::Seconds(10), false, /*room=*/nullptr, &due);
   REQUIRE(due.size() == 1);
   CHECK(due[0].partition == fixture.partition);
   CHECK(due[0].appended.end_offset == 2);
 
   CHECK(fixture.Push(&sink, "v", kLingers, 1000).is_due);
   due.clear();
-  fixture.queue->Collect(absl::ZeroDuration(), false, &due);
+  fixture.queue->Collect(absl::ZeroDuration(), false, /*room=*/nullptr, &due);
   CHECK(due.size() == 1);
   CHECK(fixture.Push(&sink, "v", {absl::ZeroDuration(), 1000}).is_due);
 }
@@ -130,7 +130,7 @@ TEST_CASE("SendQueue::Collect can be forced to return records whose linger has n
   RecordingSink sink;
   fixture.Push(&sink);
   std::vector<PendingAppend> due;
-  fixture.queue->Collect(absl::ZeroDuration(), true, &due);
+  fixture.queue->Collect(absl::ZeroDuration(), true, /*room=*/nullptr, &due);
   CHECK(due.size() == 1);
 }
 
@@ -140,13 +140,13 @@ TEST_CASE("the linger of a record queued during a sender run counts from the sta
   RecordingSink sink;
   fixture.Push(&sink);
   std::vector<PendingAppend> due;
-  fixture.queue->Collect(absl::Seconds(10), false, &due);
+  fixture.queue->Collect(absl::Seconds(10), false, /*room=*/nullptr, &due);
   fixture.Sync();
   fixture.Push(&sink);
   CHECK(fixture.queue->FinishRound(absl::Seconds(10)) == absl::Seconds(20));
   CHECK(sink.offsets == std::vector<int64_t>{0});
   CHECK_FALSE(fixture.queue->Delist());
-  fixture.queue->Collect(absl::Seconds(20), false, &due);
+  fixture.queue->Collect(absl::Seconds(20), false, /*room=*/nullptr, &due);
   fixture.Push(&sink, "v", kLingers, 1000);
   fixture.Sync();
   fixture.Push(&sink, "v", kLingers, 1000);
@@ -164,7 +164,7 @@ TEST_CASE("a record that is still unacknowledged after a sender run is due again
   RecordingSink sink;
   fixture.Push(&sink);
   std::vector<PendingAppend> due;
-  fixture.queue->Collect(absl::ZeroDuration(), true, &due);
+  fixture.queue->Collect(absl::ZeroDuration(), true, /*room=*/nullptr, &due);
   CHECK(fixture.queue->FinishRound(absl::ZeroDuration()) == SendQueue::kDueNow);
 }
 
@@ -175,7 +175,7 @@ TEST_CASE("SendQueue reports results in offset order even if records span severa
   std::vector<PendingAppend> due;
   for (int i = 0; i < 3; ++i) {
     fixture.Push(&sink);
-    fixture.queue->Collect(absl::ZeroDuration(), true, &due);
+    fixture.queue->Collect(absl::ZeroDuration(), true, /*room=*/nullptr, &due);
     CHECK(due.back().appended.end_offset == i + 1);
     CHECK(fixture.queue->FinishRound(absl::ZeroDuration()) == SendQueue::kDueNow);
   }

@@ -158,17 +158,28 @@ inline std::string FixtureKeyIndex() {
   return EncodeKeyIndex(FixtureKeyIndexHeader(), FixtureKeyEntries(), FixtureIdentity().Seed());
 }
 
+// The records that an entry lists in EncodeKeySummary: none, one or two, depending on its hash.
+inline std::vector<SummaryRecord> FixtureSummaryRecords(uint64_t entry) {
+  std::vector<SummaryRecord> records;
+  const auto number = static_cast<uint32_t>((entry >> 16) + entry);
+  for (uint32_t left = number % 3; left > 0; --left) {
+    records.push_back({left, {number, 100 + left, 1'700'000'000'000, 7, ~number}});
+  }
+  return records;
+}
+
 inline std::string EncodeKeySummary(std::vector<uint64_t> table,
                                     const std::vector<uint64_t>& entries, uint64_t seed) {
   KeySummaryEncoder encoder(std::move(table), entries.size(), seed);
-  for (const uint64_t entry : entries) encoder.Add(entry);
+  for (const uint64_t entry : entries) encoder.Add(entry, FixtureSummaryRecords(entry));
   encoder.Finish();
   std::string bytes;
   for (const KeySummaryEncoder::Piece& piece : encoder.TakePieces()) bytes += piece.bytes;
   return bytes;
 }
 
-// Two segments and two home pages. All 70 entries belong to the second one and overflow it.
+// Two segments and two home pages. All 70 entries belong to the second one and overflow it. They
+// list 68 records.
 inline std::string FixtureKeySummary(uint64_t seed) {
   std::vector<uint64_t> entries;
   for (uint64_t i = 0; i < 70; ++i) entries.push_back((uint64_t{1} << 63) + (i << 16) + i % 2);

@@ -241,12 +241,17 @@ TEST_CASE("the key summary matches its documented layout", "[format]") {
   CheckHeaderDiagram("key_summary_file.h", bytes, kKeySummaryFormat, PartitionSeed(),
                      {{"segment_count", Le(uint32_t{2})},
                       {"home_pages", Le(uint32_t{2})},
-                      {"page_count", Le(uint64_t{4})},
-                      {"table_hash", Le(table_hash)}});
-  CHECK((bytes.substr(2560) == table));
-  CHECK((bytes.substr(1024, 504) == std::string(504, '\xff')));
+                      {"page_count", Le(uint64_t{8})},
+                      {"table_hash", Le(table_hash)},
+                      {"record_pages", Le(uint64_t{4})}});
+  CHECK((bytes.substr(4608) == table));
+  CHECK((bytes.substr(1024, 504) == std::string(464, '\xff') + std::string(40, '\0')));
   CHECK((bytes.substr(1536, 8) == Le(uint64_t{1} << 63)));
-  CHECK((bytes.substr(2552, 8) == Le(Hash64(bytes.substr(2048, 504), table_hash + 3))));
+  CHECK((bytes.substr(1536 + 59 * 8, 2) == Le(uint16_t{0x1100})));  // 0, 0, 1 and 1 records
+  const SummaryRecord record = FixtureSummaryRecords(LoadLe<uint64_t>(bytes.data() + 1552))[0];
+  const KeyEntry entry = {.offset_delta = record.offset_delta, .place = record.place};
+  CHECK((bytes.substr(2048, 28) == BytesOf(absl::MakeConstSpan(&entry, 1)).substr(12)));
+  CHECK((bytes.substr(4600, 8) == Le(Hash64(bytes.substr(4096, 504), table_hash + 7))));
   const uint64_t mixed = (LoadLe<uint64_t>(bytes.data() + 1544) >> 16) * 0x9E3779B97F4A7C15;
   for (int shift = 0; shift < 64; shift += 16) {
     const uint64_t bit = (mixed >> shift & 0xFFFF) * 4032 >> 16;

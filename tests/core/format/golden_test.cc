@@ -6,6 +6,8 @@
 
 #include <lz4.h>
 
+#include <cstring>
+
 #include "core/format/fixtures.h"
 #include "format/watermark_note.h"
 #include "support/catch.h"
@@ -144,11 +146,27 @@ TEST_CASE("the golden key indexes stay readable", "[format]") {
 }
 
 TEST_CASE("the golden key summary stays readable", "[format]") {
-  const std::string golden = Golden("key_summary", FixtureKeySummary(Seed()));
+  const std::string golden = Golden("key_summary", FixtureKeySummary(Seed()), 2);
   CHECK((golden == FixtureKeySummary(Seed())));
-  const auto header = test::Must(DecodeKeySummaryHeader(golden, Seed()));
-  CHECK(header.file_bytes() == std::ssize(golden));
-  CHECK(CheckKeySummaryTable(header, {11, 22}, Seed()).ok());
+  for (const std::string& bytes : {golden, OldGolden("key_summary", 1)}) {
+    const auto header = test::Must(DecodeKeySummaryHeader(bytes, Seed()));
+    CHECK(header.file_bytes() == std::ssize(bytes));
+    CHECK(CheckKeySummaryTable(header, {11, 22}, Seed()).ok());
+    uint64_t i = 0;
+    for (uint64_t index = 0; index < header.entry_pages(); ++index) {
+      KeySummaryPage page;
+      const uint64_t number = header.EntryPage(index);
+      std::memcpy(&page, bytes.data() + KeySummaryHeader::PagePosition(number), sizeof page);
+      CHECK(CheckKeySummaryPage(header, number, page).ok());
+      header.ForEachSlot(page, [&](const SummarySlot& slot) {
+        CHECK(slot.entry == (uint64_t{1} << 63) + (i << 16) + i % 2);
+        CHECK(slot.record_count ==
+              (bytes == golden ? FixtureSummaryRecords(slot.entry).size() : 0));
+        return ++i > 0;
+      });
+    }
+    CHECK(i == 70);
+  }
 }
 
 TEST_CASE("the golden journal group stays readable", "[format]") {

@@ -28,8 +28,10 @@ TEST_CASE("invalid key summary header fields are reported as corruption", "[form
   CHECK(IsCorruption(with(8, uint32_t{0x10000})));
   CHECK(IsCorruption(with(8, uint32_t{0})));
   CHECK(IsCorruption(with(12, uint32_t{0})));  // home pages
-  CHECK(with(16, uint64_t{3}).ok());           // one filter page and two home pages
-  CHECK(IsCorruption(with(16, uint64_t{2})));
+  CHECK(with(16, uint64_t{7}).ok());  // a filter page, two home pages and four record pages
+  CHECK(IsCorruption(with(16, uint64_t{6})));
+  CHECK(IsCorruption(with(32, uint64_t{6})));  // record pages
+  CHECK(IsCorruption(with(32, UINT64_MAX)));
   CHECK(IsCorruption(with(16, UINT64_MAX)));
 }
 
@@ -47,7 +49,7 @@ TEST_CASE("a key summary's segment table and pages are corrupt in another order"
 TEST_CASE("a key summary without entries still has its home page", "[format]") {
   const std::string bytes = EncodeKeySummary({11}, {}, kSeed);
   const KeySummaryHeader header = DecodeKeySummaryHeader(bytes, kSeed).value();
-  CHECK(header.HomePage(UINT64_MAX) < header.page_count);
+  CHECK(header.HomeIndex(UINT64_MAX) < header.entry_pages());
   CHECK(header.file_bytes() == std::ssize(bytes));
 }
 

@@ -36,6 +36,16 @@ TEST_CASE("a relay's health report ends with the ID of its table", "[format]") {
   CHECK(IsCorruption(DecodeNote(without_id + Le(0u))));
 }
 
+TEST_CASE("a source's health report ends with its backlog", "[format]") {
+  HealthNote note = FixtureHealthNote();
+  const std::string without = EncodeHealthNote(note);
+  note.report.backlog = {7, absl::FromUnixMillis(8)};
+  const std::string bytes = EncodeHealthNote(note);
+  CHECK(bytes == without + Le(0u) + Le(int64_t{7}) + Le(int64_t{8}));
+  CHECK((DecodeHealthNote(bytes).value() == note));
+  CHECK(IsCorruption(DecodeNote(bytes.substr(0, bytes.size() - 1))));
+}
+
 TEST_CASE("a malformed or newer health report is rejected", "[format]") {
   const std::string bytes = EncodeHealthNote(FixtureHealthNote());
   RequireTruncationsAreDetected(bytes, DecodeNote);

@@ -5,6 +5,7 @@
 
 #include "core/inspect/stored_fixture.h"
 #include "eventlog/errors.h"
+#include "eventlog/testing/fault_file_system.h"
 #include "format/file_names.h"
 #include "segment/list_segments.h"
 #include "support/catch.h"
@@ -66,6 +67,24 @@ TEST_CASE("ReadGroups returns the same committed offsets as the open log", "[ins
   const auto stored = test::Must(StoredLog::Read(FileSystem::Posix(), fixture.path()));
   const auto groups = test::Must(stored.ReadGroups());
   CHECK(groups == StoredLog::Groups{{"a", expected.value()}});
+}
+
+TEST_CASE("after ReadOnce, opening a partition reads neither the journal nor the arena",
+          "[inspect]") {
+  Fixture fixture(300);
+  FaultFileSystem files(FileSystem::Posix());
+  const auto stored = test::Must(StoredLog::ReadOnce(&files, fixture.path()));
+  int tail_calls = 0;
+  files.Intercept([&](const FaultFileSystem::Call& call) {
+    const auto is_in = [&](const char* name) {
+      return call.path.starts_with(fixture.path() + name);
+    };
+    if (is_in("/journal") || is_in("/arena")) ++tail_calls;
+    return absl::OkStatus();
+  });
+  CHECK(test::Must(stored.OpenPartition(**stored.FindTopic("t"), 0)).end_offset() == 300);
+  files.Intercept(nullptr);
+  CHECK(tail_calls == 0);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "core/format/fixtures.h"
 #include "core/segment/segment_fixture.h"
 #include "io/durable_file.h"
+#include "segment/record_reader.h"
 #include "support/catch.h"
 #include "support/must.h"
 
@@ -25,16 +26,27 @@ const std::string kIndexPath = internal::KeyIndexPath("/p", 0);
 // The offsets of each key.
 using Places = std::map<std::string, std::vector<int64_t>>;
 
+absl::Status FindFrom(KeyIndex* index, const internal::KeyHash& key, std::vector<KeyEntry>* entries,
+                      KeyIndexCache* cache = nullptr, int64_t from = 0) {
+  return index->FindIn(key, {from, INT64_MAX, SIZE_MAX}, cache, entries);
+}
+
+bool ReadAlone(const Segment& segment, const internal::RecordPlace& place,
+               internal::StoredBatch* batch) {
+  return internal::RecordReader().Read({{.place = place, .segment = &segment}}, batch);
+}
+
 std::vector<int64_t> Find(KeyIndex* index, const std::string& key,
                           KeyIndexCache* filters = nullptr) {
   if (!index->MayHave(HashKey(key, TestIdentity().Seed()), filters).value()) return {};
-  std::vector<KeyEntry> entries = {{.hash = 7}};  // Find must append to this
-  const absl::Status found = index->Find(HashKey(key, TestIdentity().Seed()), &entries, filters);
+  std::vector<KeyEntry> entries = {{.hash = 7}};  // must be replaced
+  const absl::Status found =
+      FindFrom(index, HashKey(key, TestIdentity().Seed()), &entries, filters);
   INFO(found);
   REQUIRE(found.ok());
-  REQUIRE(entries.front() == KeyEntry{.hash = 7});
   std::vector<int64_t> offsets;
-  for (std::size_t i = 1; i < entries.size(); ++i) offsets.push_back(entries[i].offset_delta);
+  offsets.reserve(entries.size());
+  for (const KeyEntry& entry : entries) offsets.push_back(entry.offset_delta);
   return offsets;
 }
 
@@ -102,7 +114,7 @@ TEST_CASE("a key index finds a key's entries at or above an offset, and its newe
     for (int64_t offset = 0; offset < segment->next_offset() + 37; offset += 37) {
       const auto from = std::lower_bound(offsets.begin(), offsets.end(), offset);
       std::vector<KeyEntry> entries;
-      REQUIRE(segment->Keys()->Find(hash, &entries, &cache, offset).ok());
+      REQUIRE(FindFrom(segment->Keys().get(), hash, &entries, &cache, offset).ok());
       REQUIRE(std::ssize(entries) == offsets.end() - from);
       const auto newest = segment->Keys()->FindNewest(hash, offset, &cache).value();
       REQUIRE(newest.has_value() == (from != offsets.begin()));
@@ -119,13 +131,13 @@ TEST_CASE("a key index entry is enough to read and verify a record without readi
   const auto segment = fixture.Adopt(MakeRandomBatches(&random, 500, 100, &places), true);
   const auto entries_of = [&](const std::string& key) {
     std::vector<KeyEntry> entries;
-    REQUIRE(segment->Keys()->Find(HashKey(key, fixture.seed), &entries).ok());
+    REQUIRE(FindFrom(segment->Keys().get(), HashKey(key, fixture.seed), &entries).ok());
     return entries;
   };
   for (const auto& [key, offsets] : places) {
     for (const KeyEntry& entry : entries_of(key)) {
       internal::StoredBatch batch;
-      REQUIRE(segment->OpenRecords().Read({entry.place}, &batch));
+      REQUIRE(ReadAlone(*segment, entry.place, &batch));
       std::string_view left = batch.records;
       internal::EncodedRecord record;
       REQUIRE(DecodeRecord(&left, &record).ok());
@@ -141,12 +153,12 @@ TEST_CASE("a key index entry is enough to read and verify a record without readi
   internal::RecordPlace place = entries_of(places.begin()->first)[0].place;
   internal::StoredBatch batch;
   fixture.Flip(fixture.path, place.position + place.bytes - 1);
-  CHECK_FALSE(segment->OpenRecords().Read({place}, &batch));
+  CHECK_FALSE(ReadAlone(*segment, place, &batch));
   fixture.Flip(fixture.path, place.position + place.bytes - 1);
-  CHECK(segment->OpenRecords().Read({place}, &batch));
+  CHECK(ReadAlone(*segment, place, &batch));
   place.bytes = UINT32_MAX;
-  CHECK_FALSE(segment->OpenRecords().Read({place}, &batch));
-  CHECK_FALSE(segment->OpenRecords().Read({internal::RecordPlace()}, &batch));
+  CHECK_FALSE(ReadAlone(*segment, place, &batch));
+  CHECK_FALSE(ReadAlone(*segment, internal::RecordPlace(), &batch));
 }
 
 // Reading them requires the rest of the batch, or the outcome of its transaction.
@@ -164,7 +176,7 @@ TEST_CASE("compressed and transactional records have no location in the key inde
   const auto segment = fixture.Adopt({compressed, transactional}, true);
   for (const std::string key : {"a", "b"}) {
     std::vector<KeyEntry> entries;
-    REQUIRE(segment->Keys()->Find(HashKey(key, fixture.seed), &entries).ok());
+    REQUIRE(FindFrom(segment->Keys().get(), HashKey(key, fixture.seed), &entries).ok());
     REQUIRE(entries.size() == 1);
     CHECK((entries[0].place == internal::RecordPlace()));
   }
@@ -319,7 +331,7 @@ TEST_CASE("building the key index of a corrupt segment fails with DataLoss", "[s
   const auto segment = fixture.Adopt(MakeCountedBatches(3, 10), true);
   fixture.Flip(fixture.path, 300);
   std::vector<KeyEntry> entries;
-  const absl::Status found = segment->Keys()->Find(HashKey("1", fixture.seed), &entries);
+  const absl::Status found = FindFrom(segment->Keys().get(), HashKey("1", fixture.seed), &entries);
   CHECK(absl::IsDataLoss(found));
   CHECK(Message(found).find(fixture.path) != std::string::npos);
   CHECK_FALSE(fixture.Exists(kIndexPath));
@@ -340,7 +352,7 @@ TEST_CASE("removing a segment removes its key index, and later lookups do not re
   CHECK_FALSE(fixture.Exists(kIndexPath));
   std::vector<KeyEntry> entries;
   fixture.WriteFile(MakeCountedBatches(3, 10));  // a reader still has the old file
-  CHECK(absl::IsNotFound(segment->Keys()->Find(HashKey("1", fixture.seed), &entries)));
+  CHECK(absl::IsNotFound(FindFrom(segment->Keys().get(), HashKey("1", fixture.seed), &entries)));
   CHECK_FALSE(fixture.Exists(kIndexPath));
 }
 

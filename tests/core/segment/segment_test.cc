@@ -424,7 +424,7 @@ TEST_CASE("the data of a segment is removed after its indexes", "[segment]") {
     return absl::OkStatus();
   });
   REQUIRE(segment->Remove().ok());
-  REQUIRE(removed.size() == 5);
+  REQUIRE(removed.size() == 6);
   CHECK(removed.back() == fixture.path);
 }
 

@@ -22,7 +22,8 @@ constexpr char kCatalog[] = "/log/catalog";
 // Returns whether the log is complete without this file.
 bool IsNonessential(std::string_view path) {
   return path.ends_with(".index") || path.ends_with(".timeindex") || path.ends_with(".keyindex") ||
-         path.ends_with(".keysummary") || path.ends_with(".tmp") || path.ends_with("/lock");
+         path.ends_with(".keyindex-partial") || path.ends_with(".keysummary") ||
+         path.ends_with(".tmp") || path.ends_with("/lock");
 }
 
 class DamageVerifier {

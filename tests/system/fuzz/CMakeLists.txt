@@ -31,15 +31,16 @@ set(shared allocations.cc index.cc log_model.cc log_session.cc log_session_reade
 set(corpus backup_seeds.cc corpus.cc seeds.cc shared_seeds.cc)
 set(components eventlog_continuous_backup eventlog_event_store)
 if(EVENTLOG_BUILD_KAFKA)
-  list(APPEND targets avro_schema.cc http_request.cc json_schema.cc kafka_batch.cc kafka_session.cc
-    kafka_state.cc protobuf_schema.cc record_lines.cc event_line.cc short_text.cc)
+  find_package(nlohmann_json REQUIRED)
+  list(APPEND targets avro_schema.cc http_request.cc json_schema.cc json_syntax.cc kafka_batch.cc
+    kafka_session.cc kafka_state.cc protobuf_schema.cc record_lines.cc event_line.cc short_text.cc)
   # The fuzzers are built without the CLI.
   foreach(source duration_arg.cc event_json.cc offset_arg.cc)
     list(APPEND shared ${PROJECT_SOURCE_DIR}/src/cli/${source})
   endforeach()
   list(APPEND corpus kafka_seeds.cc)
   set_property(SOURCE corpus.cc APPEND PROPERTY COMPILE_DEFINITIONS EVENTLOG_FUZZ_KAFKA)
-  list(APPEND components eventlog_kafka eventlog_net eventlog_text)
+  list(APPEND components eventlog_kafka eventlog_net eventlog_text nlohmann_json::nlohmann_json)
 endif()
 if(TARGET eventlog_mqtt)
   list(APPEND targets mqtt_packet.cc)

@@ -258,6 +258,17 @@ void AddEventSeeds(Corpus* lines) {
   (*lines)["seed-unknown"] = R"({"typo":1})";
 }
 
+void AddJsonSeeds(Corpus* texts) {
+  (*texts)["seed-record"] = R"( {"key": "a b", "value": {"c": [true, false, null, {}, [ ]]}} )";
+  (*texts)["seed-escapes"] = R"(["\"\\\/\b\f\n\r\t\u0000\u00e9\uD83D\ude00", "é€😀 abc"])";
+  (*texts)["seed-numbers"] = "[0,-0.5,10E+2,1e-7,123456789012345678901234567890]";
+  (*texts)["seed-overflow"] = "1e400";
+  (*texts)["seed-deep"] = std::string(100, '[') + std::string(100, ']');
+  (*texts)["seed-windows"] = "\xef\xbb\xbf{\r\n\t\"a\": 1\r\n}\r\n";
+  (*texts)["seed-surrogate"] = R"("\ud800")";
+  (*texts)["seed-cut"] = R"({"a":"b\)";
+}
+
 void AddLineSeeds(Corpus* files) {
   const std::string topic = R"({"topic":"a","partitions":2,"configs":{"retention.ms":1000000}})";
   const std::string record =
@@ -284,6 +295,7 @@ void AddKafkaSeeds(std::map<std::string, Corpus>* corpora) {
   AddAvroSeeds(&(*corpora)["avro_schema"]);
   AddJsonSchemaSeeds(&(*corpora)["json_schema"]);
   AddProtobufSeeds(&(*corpora)["protobuf_schema"]);
+  AddJsonSeeds(&(*corpora)["json_syntax"]);
   AddLineSeeds(&(*corpora)["record_lines"]);
   AddEventSeeds(&(*corpora)["event_line"]);
   AddShortTexts(&(*corpora)["short_text"]);

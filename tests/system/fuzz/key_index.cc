@@ -4,6 +4,9 @@
 #include <vector>
 
 #include "format/key_index_file.h"
+#include "io/durable_file.h"
+#include "segment/partial_key_index.h"
+#include "segment/record_reader.h"
 #include "support/batch_factory.h"
 #include "system/fuzz/allocations.h"
 #include "system/fuzz/bytes.h"
@@ -63,12 +66,20 @@ FUZZ_TARGET(key_index) {
     const internal::KeyHash key = internal::HashKey(std::to_string(offset), kSeed);
     EVENTLOG_ASSERT(keys->MayHave(key, &filters).ok());
     EVENTLOG_ASSERT(keys->FindNewest(key, kIndexedRecords, &filters).ok());
-    EVENTLOG_ASSERT(keys->Find(key, &entries, &filters, offset).ok());
+    EVENTLOG_ASSERT(keys->FindIn(key, {offset, INT64_MAX, SIZE_MAX}, &filters, &entries).ok());
     for (const KeyEntry& entry : entries) {
+      const internal::WantedRecord wanted = {.place = entry.place, .segment = segment.get()};
       internal::StoredBatch batch;
       WithBudget(static_cast<std::size_t>(segment->end_position()),
-                 [&] { return segment->OpenRecords().Read({entry.place}, &batch); });
+                 [&] { return internal::RecordReader().Read({&wanted, 1}, &batch); });
     }
+  }
+  // The same bytes as the partial index of an active segment.
+  const std::string partial_path = segment->PlaceOfKeys().partial_path();
+  EVENTLOG_ASSERT(internal::ReplaceFile(segment->files()->file_system(), partial_path, file).ok());
+  if (const auto partial = internal::OpenPartialKeyIndex(segment)) {
+    EVENTLOG_ASSERT(partial->end_offset <= kIndexedRecords);
+    partial->keys->FindNewest({}, kIndexedRecords, &filters).IgnoreError();
   }
   return decoded.ok() ? Outcome::kDecoded : Outcome::kRejected;
 }

@@ -48,7 +48,14 @@ FUZZ_TARGET(key_summary) {
   for (uint64_t i = 0; i < 16; ++i) {
     const absl::Status filtered = (*summary)->MayHave({i << 60, 0}, &cache).status();
     EVENTLOG_ASSERT(filtered.ok() || IsDecodeError(filtered));
-    const absl::Status found = (*summary)->Find({i << 60, 0}, [](std::size_t) { return true; });
+    internal::KeySummary::RecordCursor records;
+    const absl::Status found =
+        (*summary)->Find({i << 60, 0}, [&](const internal::SummarySlot& slot) {
+          const absl::Status read =
+              records.At(**summary, slot.first_record + slot.record_count).status();
+          EVENTLOG_ASSERT(read.ok() || IsDecodeError(read));
+          return true;
+        });
     EVENTLOG_ASSERT(found.ok() || IsDecodeError(found));
   }
   return Outcome::kDecoded;

@@ -14,10 +14,12 @@
 #include "eventlog/serde.h"
 #include "format/change.h"
 #include "format/compression.h"
+#include "format/erasure_request.h"
 #include "format/journal_list.h"
 #include "format/runner_notes.h"
 #include "format/watermark_note.h"
 #include "replication/messages.h"
+#include "replication/replica_notes.h"
 #include "support/batch_factory.h"
 #include "system/fuzz/corpus.h"
 
@@ -348,6 +350,26 @@ void AddReplicas(SeedMaker* seeds) {
   answer.entries = {{{2, 9}, "part"}};
   answer.part_left = 10;
   seeds->Add("part", without_hash(Encode(answer)));
+  const internal::Roster roster = {2, {{11, "a:7000"}, {3, ""}}, {5}};
+  const internal::Leadership record = {0, 7, 11, {3, 11}, {}, "a:7000", roster};
+  const internal::Hello hello = {.replica = 11,
+                                 .kafka_addresses = {"a:9092"},
+                                 .error = "disk full",
+                                 .record = record,
+                                 .lags = {{3, 250}}};
+  const std::string notes = internal::EncodeNotes({.base = {2, 1}, .erased = 3, .roster = roster});
+  const std::string leadership = without_hash(Encode(internal::Leadership{0, 7, 11, {3, 11}}));
+  constexpr std::size_t kEmptyRosterBytes = 12;
+  seeds->Add("roster", without_hash(Encode(record)))
+      .Add("leadership-v1", '\1' + leadership.substr(1, leadership.size() - 1 - kEmptyRosterBytes))
+      .Add("hello", without_hash(Encode(hello)))
+      .Add("command", without_hash(Encode(internal::OperatorCommand{.name = "a:7000"})))
+      .Add("forwarded", without_hash(Encode(internal::ForwardedRequest{1, "h", "ann", "frame"})))
+      .Add("result", without_hash(Encode(internal::RequestResult{.bytes = "frame", .leader = "a"})))
+      .Add("notes", notes)
+      .Add("notes-v1", '\1' + notes.substr(1, 115))
+      .Add("erasure",
+           internal::EncodeErasureRequest({internal::ErasureRequest::Kind::kRemove, 7, {0, 5}}));
 }
 
 // Encodes operations of public_api, by their index in LogSession's list, with their arguments.

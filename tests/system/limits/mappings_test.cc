@@ -166,6 +166,21 @@ TEST_CASE("a full disk after a copy or a snapshot of the arena raises no signal"
   });
 }
 
+TEST_CASE("a shared log can be opened on a full XFS disk", "[limits][promise:last-page]") {
+  OnSmallDisk("xfs", [](const std::string& disk) -> std::string {
+    const LogOptions options = {.directory = disk + "/log", .shared = true};
+    {
+      Log log = Must(Log::Open(options));
+      Must(Must(log.OpenTopic("t")).Append({.value = "v"}));
+    }
+    Ballast ballast(disk + "/ballast");
+    ballast.Fill();
+    auto log = Log::Open(options);
+    const absl::Status status = log.ok() ? log->DeleteTopic("t") : log.status();
+    return status.ok() ? "" : status.ToString();
+  });
+}
+
 TEST_CASE("an exceeded quota after a snapshot of the arena raises no signal",
           "[limits][promise:shared-blocks]") {
   OnSmallDisk("btrfs", [](const std::string& disk) -> std::string {

@@ -10,7 +10,7 @@ endforeach()
 
 add_library(eventlog_modes STATIC
   campaign.cc coverage.cc member.cc member_log.cc members.cc plan.cc series.cc table.cc workload.cc
-  changes.cc full_disk.cc service.cc
+  changes.cc copy_on_write.cc full_disk.cc service.cc
   workloads/backups.cc workloads/connectors.cc workloads/event_store.cc workloads/groups.cc
   workloads/kafka_clients.cc workloads/kafka_requests.cc workloads/records.cc workloads/removal.cc
   workloads/health.cc workloads/stopped_readers.cc workloads/streams.cc)

@@ -66,6 +66,7 @@ struct MemberFacts {
   std::atomic<bool> must_serve;   // asks it to start and close a Kafka server; cleared when done
   std::atomic<bool> holds_fsync;  // blocks its calls of fdatasync
   std::atomic<bool> is_in_fsync;  // a call is blocked
+  std::atomic<int> kafka_port;    // of a replica's last server, or 0
   std::array<WorkloadReport, kMaxFeatures> reports;
 };
 

@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/time/clock.h"
 #include "fmt/format.h"
+#include "system/modes/copy_on_write.h"
 #include "system/modes/full_disk.h"
 #include "system/modes/workload.h"
 
@@ -112,6 +113,7 @@ class WorkloadRunner {
 void RunMember(const Plan& plan, Facts* facts, std::size_t member, uint64_t seed) {
   this_member = &facts->members[member];
   ObeyDiskFacts(&facts->disk, plan.log_directory());
+  if (plan.is_copy_on_write) PretendCopyOnWrite();
   MemberLog log(plan, facts, member);
   absl::Status status = log.Open();
   while (plan.IsReadOnly(member) && ReasonOf(status) == ErrorReason::kDirectoryNotFound) {

@@ -117,8 +117,15 @@ Mode MemberLog::mode() const {
 
 absl::StatusOr<std::string> MemberLog::KafkaAddress() {
   const std::lock_guard lock(mutex_);
-  if (!server_.has_value()) {
-    EVENTLOG_ASSIGN_OR_RETURN(server_, KafkaServer::Start(log_));
+  if (server_.has_value()) return server_->address();
+  // A replica keeps its port if that is still free, because the clients of the others outlive it.
+  std::atomic<int>& port = facts_.members[member_].kafka_port;
+  absl::StatusOr<KafkaServer> server =
+      KafkaServer::Start(log_, {.listen = fmt::format("127.0.0.1:{}", port.load())});
+  if (!server.ok() && port != 0) server = KafkaServer::Start(log_);
+  EVENTLOG_ASSIGN_OR_RETURN(server_, std::move(server));
+  if (plan_.deployment == Deployment::kReplicated) {
+    port = std::stoi(server_->address().substr(server_->address().find(':') + 1));
   }
   return server_->address();
 }

@@ -50,6 +50,7 @@ Plan WithSizes(Deployment deployment, uint64_t seed, std::string directory, Rng*
                 .compression_type = OneOf(rng, {CompressionType::kNone, CompressionType::kLz4}),
                 .segment_bytes = OneOf(rng, {64 << 10, 64 << 10, 64 << 20}),
                 .batch_bytes = OneOf(rng, {1 << 10, 64 << 10})};
+  plan.is_copy_on_write = seed % 2 == 1;
   return plan;
 }
 
@@ -128,10 +129,10 @@ bool Plan::IsReadOnly(std::size_t member) const {
 std::string Plan::ToString() const {
   std::string names;
   for (const std::size_t feature : features) names += Features()[feature].name + ", ";
-  return fmt::format("{} log with {}{} partitions, {} durability, segments of {} bytes",
+  return fmt::format("{} log with {}{} partitions, {} durability, segments of {} bytes{}",
                      kDeploymentNames[static_cast<std::size_t>(deployment)], names,
                      topic.partitions, topic.durability == Durability::kDisk ? "disk" : "process",
-                     topic.segment_bytes);
+                     topic.segment_bytes, is_copy_on_write ? ", as on btrfs" : "");
 }
 
 }  // namespace eventlog::test::modes

@@ -73,6 +73,7 @@ struct Plan {
   LogTuning tuning = {};
   TopicOptions topic = {};
   Assignor assignor = Assignor::kExclusive;
+  bool is_copy_on_write = false;  // see copy_on_write.h
 };
 
 }  // namespace eventlog::test::modes

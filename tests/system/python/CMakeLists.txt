@@ -44,9 +44,9 @@ foreach(python IN LISTS EVENTLOG_PYTHON)
   execute_process(OUTPUT_VARIABLE version COMMAND ${python} -c
     "import sysconfig; print(sysconfig.get_config_var('LDVERSION'), end='')")
   foreach(file IN LISTS files)
-    # The slowest files run with the further Pythons only in `./dev test -C torture`.
+    # The further Pythons run the files that use most threads, and the rest only with `-C torture`.
     set(configurations "")
-    if(file MATCHES "^test_(applications|django|eventsourcing|examples|kills|pages)" AND
+    if(NOT file MATCHES "^test_(event_commands|guards|imports|jobs|overlap|topics|workers)" AND
        NOT python STREQUAL first)
       set(configurations CONFIGURATIONS torture)
     endif()

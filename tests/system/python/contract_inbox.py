@@ -2,6 +2,7 @@
 
 import os
 import random
+import shlex
 import shutil
 import sys
 from collections.abc import Callable, Iterator
@@ -198,7 +199,10 @@ def test_a_restored_log_continues_unless_it_has_lost_applied_records(
     shop = shop.other(shop.directory, shop.database)
     shop.order("c", "d")
     shop.start()
-    assert shop.await_error().reason == "LOG_TRUNCATED"
+    error = shop.await_error()
+    assert error.reason == "LOG_TRUNCATED"
+    assert f"`eventlog connector adopt {shlex.quote(str(shop.directory))} billing`" in str(error)
+    assert "applied again, unless the handler deduplicates by the header `id`" in str(error)
     connector("adopt", shop.directory, "billing")
     shop.await_items("a b c d")
 

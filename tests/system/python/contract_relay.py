@@ -1,6 +1,7 @@
 """What every outbox relay must do, in C++ and in Python, on SQLite and on PostgreSQL."""
 
 import random
+import shlex
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
@@ -169,7 +170,7 @@ def test_a_second_log_is_rejected_until_it_adopts_the_table(shop: Shop) -> None:
     with shop.relaying():
         shop.relay("ab")
     with stray.relaying():
-        error = stray.await_error("WRONG_LOG", "eventlog connector adopt LOG relay")
+        error = stray.await_error("WRONG_LOG", f"connector adopt {shlex.quote(str(stray.directory))} relay`")
         [(owner,)] = shop.database.sql("SELECT owner FROM eventlog_owners")
         assert owner in error and "eventlog_outbox" in error
         stray.append("cd")

@@ -40,6 +40,7 @@ class PythonView:
             apply=None if "pages" in words else lambda db, event: self._apply(db, [event]),
             apply_page=self._apply if "pages" in words else None,
             reset=(lambda db: db.execute(f"DELETE FROM {name}")) if "reset" in words else None,
+            erase=lambda db, erasure: db.execute(f"DELETE FROM {name} WHERE n = '{erasure.stream}-secret'"),
             version=version,
         )
 
@@ -57,6 +58,7 @@ class PythonView:
         connection = database()
         if database.is_sqlite:
             connection.execute("PRAGMA foreign_keys = ON")
+            connection.execute("PRAGMA secure_delete = OFF")  # some builds turn it on
         return connection
 
     def _apply(self, db: Any, events: Sequence[Recorded[Any]]) -> None:
@@ -166,6 +168,38 @@ def bank(request: pytest.FixtureRequest, directory: Path, tmp_path: Path) -> Ite
         database.sql(f"CREATE TABLE {table}(n int)")
     with ExitStack() as opened:
         yield Bank(directory, database, language == "cpp", opened)
+
+
+@pytest.mark.parametrize("bank", ["python-sqlite", "cpp-sqlite"], indirect=True)
+@pytest.mark.parametrize("case", ["plain", "blocked", "restarted", "rebuilt"])
+def test_an_erasure_leaves_no_bytes_in_the_files_of_sqlite(bank: Bank, case: str) -> None:
+    for stream in ("ann", "bob"):
+        bank.store.append(RawEvent("In", f"INSERT INTO moves VALUES ('{stream}-secret')"), stream=stream)
+    with closing(bank.database()) as reader:  # SQLite deletes the WAL with its last connection
+        reader.execute("SELECT * FROM moves").fetchall()
+        view = bank.start("reset")
+        view.catch_up()
+        assert bank.database.has_bytes(b"ann-secret")
+        if case in ("blocked", "restarted"):
+            reader.execute("BEGIN").execute("SELECT * FROM moves").fetchall()
+        if case == "rebuilt":
+            view.close()
+            bank.store.rebuild_view("moves")
+        bank.store.erase(stream="ann")
+        if case == "rebuilt":
+            view = bank.start("reset")
+        bank.add(1)
+        view.catch_up()
+        if case in ("blocked", "restarted"):
+            eventually(lambda: "erased rows" in str(bank.log.health()["moves"].error))
+            assert bank.database.has_bytes(b"ann-secret")
+            if case == "restarted":
+                view.close()
+            reader.rollback()
+            if case == "restarted":
+                bank.start("reset").catch_up()
+            eventually(lambda: bank.log.health()["moves"].error is None)
+        assert (bank.database.has_bytes(b"ann-secret"), bank.database.has_bytes(b"bob-secret")) == (False, True)
 
 
 def test_a_standby_continues_exactly_once(bank: Bank) -> None:

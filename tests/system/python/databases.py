@@ -48,6 +48,11 @@ class Database:
             cursor = connection.execute(statement)
             return list(cursor.fetchall()) if cursor.description else []
 
+    def has_bytes(self, wanted: bytes) -> bool:
+        """Searches SQLite's files in another process, because closing a file releases this one's locks on it."""
+        files = Path(self.url).parent.glob(f"{Path(self.url).name}*")
+        return subprocess.run([b"grep", b"-qF", wanted, *files], env=without_sanitizer(), check=False).returncode == 0
+
 
 def new_sqlite(path: Path) -> Database:
     database = Database(str(path))

@@ -5,12 +5,13 @@ import signal
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 import eventlog
 from eventlog import Log
-from eventlog._base.waiting import CLOSE_TIMEOUT
+from eventlog._base.waiting import CLOSE_TIMEOUT, in_thread
 from processes import LONG, Processes, raises
 
 
@@ -178,6 +179,33 @@ def test_tasks_share_a_queue(log: Log) -> None:
 
     run(main)
     assert sorted(int(result.value) for result in log.read("results")) == list(range(50))
+
+
+def test_a_job_costs_one_switch_to_a_thread(log: Log, monkeypatch: pytest.MonkeyPatch) -> None:
+    log.topic("jobs").extend(map(str, range(20)))
+    monkeypatch.setattr("eventlog._api.queue.in_thread", counted := Mock(wraps=in_thread))
+
+    async def main() -> None:
+        assert len([job async for job in log.queue("jobs", timeout=0)]) == 20
+
+    run(main)
+    assert (counted.call_count, log.lag("jobs.workers")) == (21, 0)
+
+
+def test_cancelled_waits_use_no_tries_of_jobs(log: Log) -> None:
+    log.topic("jobs").extend(map(str, range(20)))
+
+    async def main() -> None:
+        loop, seen = aiter(log.queue("jobs")), []
+        for _ in range(20):
+            with suppress(TimeoutError):
+                async with asyncio.timeout(0):
+                    await anext(loop)
+            job = await anext(loop)
+            seen.append((int(job.value), job.tries))
+        assert sorted(seen) == [(number, 1) for number in range(20)]
+
+    run(main)
 
 
 def test_event_loop_keeps_running_while_the_owner_is_unresponsive(directory: Path, processes: Processes) -> None:

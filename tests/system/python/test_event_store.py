@@ -438,6 +438,24 @@ COUNTERS = """
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="needs fork")
+def test_the_open_log_finishes_the_erasure_of_a_forked_child(processes: Processes) -> None:
+    parent = processes.start(f"""{COUNTERS}
+        import time
+        warnings.simplefilter('ignore', DeprecationWarning)  # about forking with threads
+        counters.execute(1, Counted)
+        store.erase(stream='other', within=3600)
+        if os.fork() == 0:
+            store.erase(stream='counter-1', within=0)
+            sys.exit()
+        os.wait()
+        while store.overdue_erasures():
+            time.sleep(0.01)
+        print(store.erasure_error)
+        """)
+    assert parent.finish() == (0, "None\n")
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="needs fork")
 def test_a_forked_child_uses_the_store_but_not_its_subscriptions(processes: Processes) -> None:
     parent = processes.start(f"""{COUNTERS}
         warnings.simplefilter('ignore', DeprecationWarning)  # about forking with threads

@@ -3,6 +3,7 @@
 import asyncio
 import inspect
 import socket
+import sys
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import closing
@@ -255,6 +256,24 @@ def test_rejections_cost_a_bounded_number_of_calls(tmp_path: Path, handler: str)
         log.inbox("billing", "orders", database=database, **{handler: bill}).catch_up(LONG)  # type: ignore[arg-type]
     assert database.sql("SELECT * FROM invoices") == [(number,) for number in range(1000) if number % 37 != 36]
     assert len(calls) <= (2000 if handler == "apply" else 5000)
+
+
+def test_a_record_costs_few_python_calls(tmp_path: Path) -> None:
+    calls: list[str] = []
+    counts: list[int] = []
+
+    def count(frame: Any, event: str, _: object) -> None:
+        if event == "call":
+            calls.append(frame.f_code.co_name)
+
+    def apply(_: object, record: eventlog.Record) -> None:
+        counts.append(len(calls))
+        sys.setprofile(count if record.offset < 2 else None)
+
+    with eventlog.memory() as log:
+        log.topic("orders").extend(["a"] * 3)
+        log.inbox("billing", "orders", database=new_sqlite(tmp_path / "shop.db"), apply=apply).catch_up(LONG)
+    assert counts[2] - counts[1] <= 15, calls[counts[1] :]
 
 
 def test_a_record_is_a_dead_letter_after_its_tries(shop: eventlog.Log, database: Database) -> None:

@@ -4,6 +4,7 @@
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
+from decimal import Decimal
 from typing import Any
 
 import pytest
@@ -44,8 +45,29 @@ def replay(store: eventlog.EventStore, kind: Any = Shelf) -> Any:
     return state
 
 
-def test_a_command_makes_about_one_copy(store: eventlog.EventStore) -> None:
-    class Counted(Shelf):
+@dataclass(frozen=True, slots=True)
+class Unit:
+    name: str
+
+
+PIECE = Unit("piece")
+
+
+@dataclass(slots=True)
+class Label:
+    words: list[str]
+
+
+class WithOrdinaryMembers(Shelf):
+    def __init__(self):
+        super().__init__()
+        self.labels = [Label(["fragile"]), Label([])]
+        self.members = self.labels[0], self.labels[0].words, self, PIECE, NOTHING, (0, 0), Decimal(1)
+
+
+@pytest.mark.parametrize("kind", [Shelf, WithOrdinaryMembers])
+def test_a_command_makes_about_one_copy(store: eventlog.EventStore, kind) -> None:
+    class Counted(kind):  # type: ignore[misc]
         instances = 0
 
         def __new__(cls):
@@ -62,7 +84,24 @@ def test_a_command_makes_about_one_copy(store: eventlog.EventStore) -> None:
     assert Counted.instances < 20
 
 
-def test_no_caller_or_failure_changes_the_cached_state(store: eventlog.EventStore) -> None:
+@dataclass
+class WithSet(Shelf):
+    """Its `pop` depends on the history of the set, which a copy lacks."""
+
+    free: set[int] = field(default_factory=set)
+
+    def __post_init__(self):
+        self.free.update(range(500))
+        self.free.difference_update(number for number in range(500) if number % 7)
+
+    def apply(self, e):
+        self.free.add(taken := self.free.pop())
+        self.lines.setdefault("taken", []).append(taken)
+        super().apply(e)
+
+
+@pytest.mark.parametrize("kind", [Shelf, WithSet])
+def test_no_caller_or_failure_changes_the_cached_state(store: eventlog.EventStore, kind) -> None:
     def clear(shelf):
         shelf.lines.clear()
         return Shelved("cleared")
@@ -77,7 +116,7 @@ def test_no_caller_or_failure_changes_the_cached_state(store: eventlog.EventStor
         tx.load(shelves, 1).lines.clear()
         raise ValueError
 
-    shelves = store.aggregates("shelf", Shelf)
+    shelves = store.aggregates("shelf", kind)
     steps: list[Any] = [
         lambda: shelves.execute(1, clear),
         lambda: clear(shelves.execute(1, lambda shelf: Shelved("lamp")).result),
@@ -94,7 +133,7 @@ def test_no_caller_or_failure_changes_the_cached_state(store: eventlog.EventStor
             for step in first, second:
                 with suppress(ValueError):
                     step()
-            assert shelves.load(1) == replay(store)
+            assert shelves.load(1) == replay(store, kind)
 
 
 def test_a_result_is_the_state_after_its_own_command(store: eventlog.EventStore) -> None:
@@ -104,12 +143,13 @@ def test_a_result_is_the_state_after_its_own_command(store: eventlog.EventStore)
     assert shelves.load(1) == replay(store)
 
 
-def test_threads_share_no_state(store: eventlog.EventStore) -> None:
+@pytest.mark.parametrize("kind", [Shelf, WithSet])
+def test_threads_share_no_state(store: eventlog.EventStore, kind) -> None:
     def work():
         for _ in range(20):
             shelves.execute(1, lambda shelf: Shelved("lamp", len(shelf.lines.pop("lamp", ())))).result.lines.clear()
 
-    shelves = store.aggregates("shelf", Shelf)
+    shelves = store.aggregates("shelf", kind)
     for thread in [in_thread(work) for _ in range(4)]:
         thread.result()
     assert shelves.load(1).lines["lamp"] == list(range(80))
@@ -170,12 +210,75 @@ class WithDeepcopy(Forgetful):
         return WithDeepcopy({item: list(counts) for item, counts in self.lines.items()})
 
 
-@pytest.mark.parametrize("kind", [WithSentinel, WithConstant, WithClosure, WithGetstate, WithDeepcopy])
-def test_a_load_is_exact_even_if_a_copy_would_evolve_differently(store: eventlog.EventStore, kind) -> None:
-    shelves = store.aggregates("shelf", kind)
+def with_hidden(constant: object) -> type[Shelf]:
+    """Only a closure refers to the constant."""
+
+    class WithHidden(Shelf):
+        def __init__(self):
+            super().__init__()
+            self.phase = constant
+
+        def apply(self, e):
+            super().apply(Shelved("lamp", self.phase is constant))
+
+    return WithHidden
+
+
+class Named:
+    def __init__(self):
+        self.name = "open"
+
+
+class Marker:
+    pass
+
+
+KINDS = [WithSentinel, WithConstant, WithClosure, WithGetstate, WithDeepcopy, WithSet]
+KINDS += map(with_hidden, [object(), Marker(), Named(), Unit("hidden"), Label([]), [], (1, 2)])
+
+
+@pytest.mark.parametrize("cached_states", [0, 1])
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_state_is_exact_even_if_a_copy_would_evolve_differently(
+    store: eventlog.EventStore, kind, cached_states: int
+) -> None:
+    def alternate(tx):
+        for _ in range(20):
+            tx.append_to(shelves, 1, Shelved("chair"))
+            shelf = tx.load(shelves, 1)
+        return shelf
+
+    shelves = store.aggregates("shelf", kind, cached_states=cached_states)
     for number in range(5):
+        if number % 2 == 0:
+            assert store.execute(alternate).result.lines == replay(store, kind).lines
         shelves.append(1, Shelved(f"new-{number}"))
         assert shelves.load(1).lines == replay(store, kind).lines
+        assert shelves.execute(1, lambda shelf: Shelved("lamp")).result.lines == replay(store, kind).lines
+
+
+@pytest.mark.parametrize("constant", [object(), Marker(), Named(), Unit("open"), Decimal(1)], ids=type)
+@pytest.mark.parametrize("is_whole_state", [False, True])
+def test_a_load_returns_the_constant_itself(store: eventlog.EventStore, constant: object, is_whole_state: bool) -> None:
+    shelves = store.aggregates("shelf", object, lambda state, e: constant if is_whole_state else [constant])
+    for _ in range(3):
+        shelves.append(1, Shelved("lamp"))
+        state: Any = shelves.load(1)
+        assert (state if is_whole_state else state[0]) is constant
+
+
+def test_a_state_with_a_set_is_not_replayed(store: eventlog.EventStore) -> None:
+    class Counted(WithSet):
+        applied = 0
+
+        def apply(self, e):
+            Counted.applied += 1
+            super().apply(e)
+
+    shelves = store.aggregates("shelf", Counted)
+    for _ in range(20):
+        assert shelves.execute(1, lambda shelf: Shelved("lamp")).result == shelves.load(1)
+    assert Counted.applied == 21  # the first event is checked on a new state
 
 
 def test_shared_references_and_cycles_survive(store: eventlog.EventStore) -> None:

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 import eventlog
-from databases import Database, new_postgres, pgbouncer
+from databases import Database, new_postgres, new_sqlite, pgbouncer
 from processes import LONG, eventually, raises
 
 
@@ -125,6 +125,53 @@ def test_an_erasure_needs_a_handler(store, database: Database) -> None:
     store.erase(stream="other")
     with store.projection("moves", database=database, apply_page=lambda db, events: None) as view:
         eventually(lambda: "pass erase=" in str(view.error))
+
+
+@pytest.mark.parametrize("kind", ["persist", "pysqlite", "no autocommit", "aiosqlite", "subscription"])
+def test_every_driver_removes_erased_rows_from_the_files(store, tmp_path: Path, kind: str) -> None:
+    database = Database(str(tmp_path / "view.db")) if kind == "persist" else new_sqlite(tmp_path / "view.db")
+    database.sql("CREATE TABLE moves(cents int)")
+    add, delete = "INSERT INTO moves VALUES ('a secret')", "DELETE FROM moves"
+
+    def connect():
+        connection = database()
+        connection.execute("PRAGMA secure_delete = OFF")
+        if kind == "persist":
+            connection.execute("PRAGMA journal_mode = PERSIST")
+        return connection
+
+    source: Any = connect
+    if kind not in ("persist", "subscription"):
+        sqlalchemy = pytest.importorskip("sqlalchemy")
+        add, delete = sqlalchemy.text(add), sqlalchemy.text(delete)
+        arguments = {"autocommit": False} if kind == "no autocommit" else {}
+        source = sqlalchemy.create_engine(database.sqlalchemy_url, connect_args=arguments)
+    if kind == "aiosqlite":
+        pytest.importorskip("aiosqlite")
+        from sqlalchemy.ext.asyncio import create_async_engine
+
+        source = create_async_engine(f"sqlite+aiosqlite:///{database.url}")
+
+    def catch_up() -> None:
+        if kind == "subscription":
+            with store.subscribe("moves", checkpoint=db, on_erase=lambda _: db.execute(delete), timeout=0) as events:
+                for _ in events:
+                    db.execute(add)
+            return
+        handlers = {"apply": lambda tx, _: tx.execute(add), "erase": lambda tx, _: tx.execute(delete)}
+        with store.projection("moves", database=source, **handlers) as view:
+            view.catch_up(LONG)
+            assert view.error is None
+
+    with closing(connect()) as db:
+        db.execute("SELECT * FROM moves").fetchall()  # keeps the WAL
+        store.append(Moved(1), stream="ann")
+        catch_up()
+        assert database.has_bytes(b"a secret")
+        store.erase(stream="ann")
+        catch_up()
+        assert not database.has_bytes(b"a secret")
+        assert db.execute("PRAGMA busy_timeout").fetchall() == [(60_000,)]
 
 
 def test_a_failing_reset_keeps_the_old_view(store, database: Database) -> None:

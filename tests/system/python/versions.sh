@@ -29,7 +29,7 @@ test_versions_of() (
 test_versions() {
   local files
   mapfile -t files < <(cd tests/system/python &&
-    ls contract_*.py test_{applications,deployments,django,event*,inbox,outbox,pages,schedules,task_values,views}.py)
+    ls contract_*.py test_{applications,deployments,django*,event*,inbox,outbox,pages,schedules,task_values,views}.py)
   local newest=$PWD/build-versions/newest/python/bin/python django
   setup servers
   prepare_versions oldest python=3.14 sqlite=3.26.0 -c tests/system/python/oldest.txt  # as in RHEL 8
@@ -42,6 +42,6 @@ test_versions() {
   quietly "$newest" -m pip uninstall -y django-tasks
   for django in 6.0 6.1; do
     quietly "$newest" -m pip install "django==$django.*"
-    test_versions_of newest newest test_django.py
+    test_versions_of newest newest test_django{,_outboxes}.py
   done
 }

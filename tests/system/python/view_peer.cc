@@ -61,6 +61,9 @@ eventlog::ProjectionOptions OptionsOf(const std::string& name, int32_t version,
   if (std::erase(words, "reset") > 0) {
     options.reset = [=](WriteBatch&) { return handlers->Execute("DELETE FROM " + name); };
   }
+  options.erase = [=](const eventlog::Erasure& erasure, WriteBatch&) {
+    return handlers->Execute("DELETE FROM " + name + " WHERE n = '" + erasure.stream + "-secret'");
+  };
   if (std::erase(words, "pages") > 0) {
     options.apply_page = [=](auto events, WriteBatch&) { return handlers->Apply(events); };
   } else {
@@ -81,7 +84,8 @@ absl::Status Run(const std::vector<std::string>& arguments) {
   const std::unique_ptr<sqlite3, decltype(&sqlite3_close)> closer(connection, sqlite3_close);
   sqlite3_busy_timeout(connection, 60'000);
   Handlers handlers(connection);
-  EVENTLOG_RETURN_IF_ERROR(handlers.Execute("PRAGMA foreign_keys = ON"));
+  EVENTLOG_RETURN_IF_ERROR(
+      handlers.Execute("PRAGMA foreign_keys = ON; PRAGMA secure_delete = OFF"));
   const auto database = eventlog::SqliteView(connection);
   if (arguments.back() == "drop") return store.DropView(arguments[3], database.get());
   auto options = OptionsOf(arguments[3], std::stoi(arguments[4]),

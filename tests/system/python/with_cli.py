@@ -10,7 +10,9 @@ import subprocess
 from collections.abc import Iterable
 from contextlib import closing
 from dataclasses import dataclass, replace
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from threading import Event
 from urllib.request import Request, urlopen
 
 import pytest
@@ -56,6 +58,28 @@ def test_cpp_and_python_relays_take_over_from_each_other(
     assert {(record.key, record.headers["a"], len(record.headers["id"])) for record in records} == {
         ("k", b"\xff", len(records[0].headers["id"]))
     }
+
+
+def test_a_server_has_the_backlog_metrics_of_a_python_relay(
+    cli: str, processes: Processes, directory: Path, database: Database, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def gauge(name: str) -> int:
+        with urlopen(f"http://{address}/metrics") as response:
+            found = re.search(rf'^eventlog_connector_{name}{{connector="relay"}} (\d+)', response.read().decode(), re.M)
+        return -1 if found is None else int(found[1])
+
+    address = processes.run(cli, "serve", directory, "--shared").line()
+    monkeypatch.setattr("eventlog._connect.relay._COUNT_SECONDS", 0)
+    for reader in ["sqlite_reader.SqliteReader", "postgres_reader.PostgresReader"]:  # busy, and never catches up
+        monkeypatch.setattr(f"eventlog._connect.{reader}.move", lambda *_: not Event().wait(0.01))
+    with eventlog.open(directory) as log, log.outbox(database, name="relay") as outbox:
+        with database.transaction() as connection:
+            for _ in range(2):
+                outbox.append(connection, "orders", "", timestamp=datetime.now(UTC) - timedelta(hours=1))
+        eventually(lambda: gauge("backlog") == 2)
+        assert gauge("backlog_age_seconds") >= 3600
+        outbox.close()
+        assert gauge("backlog") == -1
 
 
 @pytest.mark.skipif(not shutil.which("kcat"), reason="needs kcat")

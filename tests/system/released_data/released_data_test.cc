@@ -1,5 +1,5 @@
-// Opens the logs, backups and backup stores that each release has written with writer.cc. Early
-// releases lacked some of its features, so their data lacks those parts.
+// Opens the logs, replicas, backups and backup stores that each release has written with writer.cc.
+// Early releases lacked some of its features, so their data lacks those parts.
 //
 // All tests here cover [promise:released-formats].
 #include <cstdlib>
@@ -8,7 +8,11 @@
 #include <vector>
 
 #include "eventlog/continuous_backup.h"
+#include "eventlog/replica.h"
+#include "eventlog/testing/fault_network.h"
 #include "support/catch.h"
+#include "support/eventually.h"
+#include "support/must.h"
 #include "support/paths.h"
 #include "support/temp_dir.h"
 #include "support/worlds.h"
@@ -21,14 +25,15 @@ struct Release {
   bool has_jobs_and_keys = true;
   bool has_backup = true;
   bool has_store = true;
+  bool has_replicas = false;
 };
 
 // Fills `root` with the data of each release in turn, and last with that of this version.
 Release UnpackEach(const TempDir& root) {
-  Release release =
-      GENERATE(Release{"a8da38e", false, false, false}, Release{"3832aef", true, false, false},
-               Release{"022beb8", true, true, false}, Release{"4c7c82a", true, true, false},
-               Release{"0381d7a"}, Release{"0.2.0"}, Release{"this version"});
+  Release release = GENERATE(
+      Release{"a8da38e", false, false, false}, Release{"3832aef", true, false, false},
+      Release{"022beb8", true, true, false}, Release{"4c7c82a", true, true, false},
+      Release{"0381d7a"}, Release{"0.2.0"}, Release{.name = "this version", .has_replicas = true});
   const std::string archive = SourcePath("tests/support/golden/releases/" + release.name + ".tgz");
   const std::string command = release.name == "this version"
                                   ? "'" + BuiltPath("tests/released_data_writer") + "'"
@@ -99,6 +104,42 @@ TEST_CASE("the closed and the crashed log of every release open whole", "[releas
   const Release release = UnpackEach(root);
   CheckLog(root / "closed", release, /*is_first_half=*/true);
   CheckLog(root / "crashed", release, /*is_first_half=*/false);
+}
+
+Replica OpenReplica(FaultNetwork* network, const TempDir& root, const std::string& name,
+                    const std::string& leader) {
+  ReplicaOptions options = network->Node(name);
+  options.coordinator = nullptr;
+  if (name != leader) options.leader = leader;
+  return Must(Replica::Open({.directory = root / name}, options));
+}
+
+TEST_CASE("the replicas of every release that has kept some open whole, and can fail over",
+          "[released_data]") {
+  const TempDir root;
+  const Release release = UnpackEach(root);
+  INFO(release.name);
+  REQUIRE(std::filesystem::exists(root / "leader") == release.has_replicas);
+  if (!release.has_replicas) return;
+  FaultNetwork network(Clock::System());
+  std::string names[] = {"leader", "follower"};
+  for (const int64_t round : {1, 2}) {
+    Replica leader = OpenReplica(&network, root, names[0], round == 1 ? names[0] : names[1]);
+    if (round == 2) Must(leader.Promote());
+    Must(leader.AwaitLeadership());
+    Replica follower = OpenReplica(&network, root, names[1], names[0]);
+    CHECK(Must(Must(leader.log().OpenTopic("replicated")).Append({.value = "x"})).offset == round);
+    for (Log* const log : {&leader.log(), &follower.log()}) {
+      const Topic replicated = Must(log->OpenTopic("replicated"));
+      REQUIRE(Eventually([&] { return Must(replicated.GetWatermarks(0)).high_watermark > round; }));
+      CheckRecords(log, "orders", 220);
+      CheckRecords(log, "clicks", 220);
+      CHECK(Must(log->CommittedOffsets("billing")).at(0).offset == 22);
+      CHECK(Must(log->OpenTopic("prices")->Latest("pear")).value == "2");
+    }
+    if (round == 2) CHECK(TakeJobs(&leader.log(), 2) == std::vector<std::string>{"2a", "2b"});
+    std::swap(names[0], names[1]);
+  }
 }
 
 TEST_CASE("a log of every release is backed up whole before its upgrade", "[released_data]") {

@@ -4,14 +4,19 @@
 //      crashed/   the same log with more changes, whose process has exited without Close
 //      backup/    a backup of it, made while it was open
 //      store/     a continuous backup of it
+//      leader/, follower/
+//                 two replicas with the same changes, whose process has exited without Close
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
 #include <string>
 
+#include "absl/time/clock.h"
 #include "eventlog/continuous_backup.h"
 #include "eventlog/eventlog.h"
+#include "eventlog/replica.h"
 #include "eventlog/status_macros.h"
+#include "eventlog/testing/fault_network.h"
 
 namespace eventlog {
 namespace {
@@ -58,7 +63,37 @@ absl::Status AddTwoJobsAndFinishOne(Log* log, const std::string& name) {
   return records.empty() ? absl::NotFoundError("no job") : worker.Accept(records[0]);
 }
 
+absl::StatusOr<Replica> OpenReplica(FaultNetwork* network, const std::string& root,
+                                    const std::string& name) {
+  ReplicaOptions options = network->Node(name);
+  options.coordinator = nullptr;
+  if (name != "leader") options.leader = "leader";
+  return Replica::Open({.directory = root + "/" + name}, options);
+}
+
+absl::Status ChangeReplicas(Replica* leader, Replica* follower) {
+  EVENTLOG_RETURN_IF_ERROR(leader->AwaitLeadership());
+  Log* const log = &leader->log();
+  EVENTLOG_ASSIGN_OR_RETURN(const Topic replicated,
+                            log->OpenTopic("replicated", {.durability = Durability::kReplicated}));
+  EVENTLOG_RETURN_IF_ERROR(replicated.Append({.value = "in sync"}).status());
+  EVENTLOG_RETURN_IF_ERROR(AppendRecords(log, 0, 200));
+  EVENTLOG_RETURN_IF_ERROR(ChangePrice(log, "1"));
+  EVENTLOG_RETURN_IF_ERROR(AddTwoJobsAndFinishOne(log, "1"));
+  EVENTLOG_RETURN_IF_ERROR(AppendRecords(log, 200, 220));
+  EVENTLOG_RETURN_IF_ERROR(ChangePrice(log, "2"));
+  EVENTLOG_RETURN_IF_ERROR(AddTwoJobsAndFinishOne(log, "2"));
+  EVENTLOG_RETURN_IF_ERROR(log->OpenTopic("last").status());
+  while (!follower->log().DescribeTopic("last").ok()) absl::SleepFor(absl::Milliseconds(10));
+  return absl::OkStatus();
+}
+
 absl::Status Write(const std::string& root) {
+  FaultNetwork network(Clock::System());
+  EVENTLOG_ASSIGN_OR_RETURN(Replica leader, OpenReplica(&network, root, "leader"));
+  EVENTLOG_ASSIGN_OR_RETURN(Replica follower, OpenReplica(&network, root, "follower"));
+  EVENTLOG_RETURN_IF_ERROR(ChangeReplicas(&leader, &follower));
+
   const std::string directory = root + "/crashed";
   EVENTLOG_ASSIGN_OR_RETURN(Log log, Log::Open({.directory = directory}));
   EVENTLOG_RETURN_IF_ERROR(AppendRecords(&log, 0, 200));

@@ -19,7 +19,9 @@ drill() {
   local url=$1
   shift
   rm -rf shop drill earlier expected
-  "$eventlog" restore "$url" shop --if-missing "$@" | grep -q "no restore point"
+  if "$eventlog" restore "$url" shop --if-missing "$@"; then return 1; fi
+  "$eventlog" backup-init "$url" "$@"
+  "$eventlog" restore "$url" shop --if-missing "$@" | grep -q "is new"
   "$eventlog" produce shop orders <records
   "$eventlog" backup shop "$url" "$@"
   local first

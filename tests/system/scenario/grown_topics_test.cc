@@ -442,6 +442,21 @@ TEST_CASE("a newer record in the wrong partition prevents stale reads and lost u
   world.Append({.key = key, .value = "next", .expected_version = repaired});
 }
 
+TEST_CASE("expected_version detects a pending record in the wrong partition", "[scenario][once]") {
+  GrowingLog world(World::kDirectory);
+  REQUIRE(world.log.AlterTopic("t", {.linger = absl::Seconds(1)}).ok());
+  const std::string key = KeyIn({0});
+  const int64_t version =
+      GENERATE(false, true) ? world.Append({.key = key, .value = "v"}) : kNoValue;
+  Producer producer = *world.log.NewProducer();
+  REQUIRE(producer.Send(world.topic, {.key = key, .value = "pending", .partition = 1}).ok());
+  REQUIRE(world.topic.GetWatermarks(1)->high_watermark == 0);
+  world.clock.Advance(absl::Milliseconds(1));
+  const auto lost = world.topic.Append({.key = key, .value = "lost", .expected_version = version});
+  CHECK(ReasonOf(lost.status()) ==
+        (version == kNoValue ? ErrorReason::kConflict : ErrorReason::kAmbiguousKey));
+}
+
 TEST_CASE("deleting records never exposes an older value in the wrong partition", "[scenario]") {
   GrowingLog world(AnyWorld());
   const int32_t home = GENERATE(0, 1);

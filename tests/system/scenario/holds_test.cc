@@ -114,7 +114,9 @@ TEST_CASE("retention keeps a delayed job until it has run, while no worker is op
   REQUIRE(world.log.NewShareConsumer(mailer).ok());
   REQUIRE(world.topic.Append({.value = "job", .timestamp = world.clock.Now() + 30 * kDay}).ok());
   world.Restart();
-  world.Pass(31);
+  world.Pass(29);
+  CHECK(world.delays.empty());  // the job is not due yet
+  world.Pass(2);
   CHECK(world.start() == 0);
   REQUIRE(world.delays.size() == 1);
   CHECK_THAT(world.delays[0], Catch::Contains("topic t, because group w has not finished"));

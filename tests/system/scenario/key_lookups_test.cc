@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "eventlog/testing/fault_file_system.h"
+#include "eventlog/testing/manual_clock.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "support/catch.h"
 #include "support/read_counter.h"
@@ -18,6 +19,8 @@ namespace {
 
 constexpr int64_t kSmallSegmentBytes = 64 << 10;
 constexpr char kSummary[] = ".keysummary";
+constexpr char kPartialIndex[] = ".keyindex-partial";
+constexpr int64_t kManyRecords = 35'000;  // enough for a partial index
 
 std::string Key(int64_t number) { return "account-" + std::to_string(number); }
 
@@ -32,7 +35,7 @@ Events History(const Topic& topic, const std::string& key, int64_t from = 0) {
   return events;
 }
 
-// A log with one topic, no record cache and no background thread.
+// A log with one topic, by default no record cache, and no background thread.
 struct KeyedLog {
   explicit KeyedLog(const TopicOptions& topic_options) {
     log = OpenLog(Options());
@@ -45,8 +48,9 @@ struct KeyedLog {
     LogOptions options = {.directory = "log"};
     options.open_mode = mode;
     options.file_system = &reads;
+    options.clock = &clock;
     options.background_thread = false;
-    options.tuning.cache_bytes = 0;
+    options.tuning.cache_bytes = cache_bytes;
     options.max_write_bytes = 2 << 20;
     options.tuning.journal_bytes = 4 << 20;
     return options;
@@ -113,6 +117,8 @@ struct KeyedLog {
     return reads.During([&] { look_up(101); }).calls;
   }
 
+  int64_t cache_bytes = 0;
+  ManualClock clock;
   MemoryFileSystem memory;
   FaultFileSystem faults{&memory};
   ReadCounter reads{&faults};
@@ -211,6 +217,111 @@ TEST_CASE("a key lookup needs only a few reads even if the topic has hundreds of
   CHECK(append.calls <= 4);
   CHECK(absl::IsAborted(
       keyed.topic.Append({.key = Key(9), .value = "v", .expected_version = kNoValue}).status()));
+}
+
+TEST_CASE("the history of a key that is spread over many segments needs no page of their indexes",
+          "[scenario]") {
+  KeyedLog keyed(kSmallSegmentBytes);
+  for (int i = 0; i < 10; ++i) {
+    keyed.Append(500, 1200, [](int64_t offset) { return offset % 40; });
+    Must(keyed.log.RunMaintenance());
+  }
+  REQUIRE(keyed.Files(".log").size() >= 90);
+  History(keyed.topic, Key(0));
+  const auto history = [&] {
+    return keyed.reads.During([&] { CHECK(History(keyed.topic, Key(7)).size() == 125); });
+  };
+  CHECK(history().calls < 125 + 25);
+  CHECK(history().prefetches == 1);
+  keyed.reads.SetCold(true);
+  CHECK(history().prefetches >= 120);
+}
+
+TEST_CASE("the first lookup of a process reads only the records that follow the partial index",
+          "[scenario][not-tiny]") {
+  KeyedLog keyed(64 << 20);
+  const auto round_robin = [](int64_t offset) { return offset % 1000; };
+  const auto check_first_lookup = [&] {
+    Log reader = OpenLog(keyed.Options(OpenMode::kReadOnly));
+    const Topic topic = Must(reader.OpenTopic("t"));
+    const Reads reads =
+        keyed.reads.During([&] { CHECK(std::ssize(History(topic, Key(5))) == keyed.end / 1000); });
+    CHECK(reads.bytes < 1 << 20);  // of more than 4 MB
+    CHECK(Must(topic.Latest(Key(999))).offset == keyed.end - 1);
+  };
+  keyed.Append(kManyRecords, 100, round_robin);
+  keyed.Reopen();
+  check_first_lookup();
+  const std::string first = keyed.Contents(keyed.Files(kPartialIndex).at(0));
+  keyed.Append(1000, 100, round_robin);
+  keyed.Reopen();
+  CHECK((keyed.Contents(keyed.Files(kPartialIndex).at(0)) == first));
+  check_first_lookup();
+
+  // The periodic checkpoint replaces the index that this process is using.
+  CHECK(Must(keyed.topic.Latest(Key(999))).offset == keyed.end - 1);
+  keyed.Append(kManyRecords, 100, round_robin);
+  keyed.clock.Advance(absl::Minutes(2));
+  Must(keyed.log.RunMaintenance());
+  CHECK(keyed.Contents(keyed.Files(kPartialIndex).at(0)).size() > first.size());
+  check_first_lookup();
+  CHECK(std::ssize(History(keyed.topic, Key(6))) == keyed.end / 1000);
+
+  // Close also indexes a segment that has just been rolled.
+  keyed.Append(200'000, 100, round_robin);
+  keyed.Reopen();
+  CHECK(keyed.Files(".keyindex").size() == 1);
+  CHECK(keyed.Files(kPartialIndex).empty());
+}
+
+TEST_CASE("a cached record is not returned once a new partial index covers its successor",
+          "[scenario][not-tiny]") {
+  KeyedLog keyed(64 << 20);
+  keyed.cache_bytes = 16 << 20;
+  keyed.Append(kManyRecords, 10, [](int64_t offset) { return offset; });
+  keyed.Reopen();
+  for (int i = 0; i < 3; ++i) REQUIRE(Must(keyed.topic.Latest(Key(10))).offset == 10);
+  keyed.Append(kManyRecords, 10, [](int64_t offset) { return offset == kManyRecords ? 10 : -1; });
+  keyed.clock.Advance(absl::Minutes(2));
+  Must(keyed.log.RunMaintenance());
+  CHECK(Must(keyed.topic.Latest(Key(11))).offset == 11);  // notices the new index
+  CHECK(Must(keyed.topic.Latest(Key(10))).offset == kManyRecords);
+  CHECK(absl::IsAborted(
+      keyed.topic.Append({.key = Key(10), .value = "v", .expected_version = 10}).status()));
+}
+
+TEST_CASE("lookups read the records if the partial key index is corrupt", "[scenario][not-tiny]") {
+  KeyedLog keyed(64 << 20);
+  keyed.Append(kManyRecords, 10, [](int64_t offset) { return offset < 10 ? 1 : 2; });
+  keyed.Reopen([&] {
+    const std::string path = keyed.Files(kPartialIndex).at(0);
+    std::string index = keyed.Contents(path);
+    index[GENERATE_COPY(as<std::size_t>{}, 20, index.size() / 2, index.size() - 100)] ^= 1;
+    keyed.Overwrite(path, index);
+  });
+  CHECK(std::ssize(History(keyed.topic, Key(2))) == kManyRecords - 10);
+  CHECK(Must(keyed.topic.Latest(Key(1))).offset == 9);
+}
+
+TEST_CASE("a guest finds every key while the owner replaces the partial key index",
+          "[scenario][not-tiny][once]") {
+  Place place(World::kDirectory);
+  LogOptions options = place.options();
+  options.shared = true;
+  options.tuning.checkpoint_interval = absl::Milliseconds(10);
+  Log owner = OpenLog(options);
+  const Topic topic =
+      Must(owner.OpenTopic("t", {.durability = Durability::kProcess, .key_index = true}));
+  std::vector<Log> guests;
+  const std::vector<ProducerRecord> filler(1000, {.key = "filler", .value = "v"});
+  for (int64_t i = 0; i < 400; ++i) {
+    Must(topic.Append({.key = Key(i % 7), .value = "v"}));
+    Must(topic.AppendAll(filler));
+    if (i % 60 == 0) guests.push_back(OpenLog(options));
+    for (Log& guest : guests) {
+      REQUIRE(std::ssize(History(Must(guest.OpenTopic("t")), Key(i % 7))) == i / 7 + 1);
+    }
+  }
 }
 
 TEST_CASE("a missing or corrupt key summary is rebuilt after the first lookup", "[scenario]") {
@@ -353,18 +464,24 @@ TEST_CASE("a read-only log builds a key index while the writer is building the s
 // Applies random operations to a log, and compares lookups with a model of the expected records.
 class RandomKeyedLog {
  public:
-  RandomKeyedLog(uint32_t seed, bool compacted)
+  // With `large` segments, the active one has a partial index. Small ones have summaries.
+  RandomKeyedLog(uint32_t seed, bool compacted, bool large)
       : random_(seed),
         compacted_(compacted),
+        large_(large),
         keyed_(TopicOptions{
-            .segment_bytes = kSmallSegmentBytes,
+            .segment_bytes = large ? 64 << 20 : kSmallSegmentBytes,
             .configs = {{"min.compaction.lag.ms", "86400000"}},  // only Compact compacts
             .cleanup_policy = compacted ? CleanupPolicy::kCompactAndDelete : CleanupPolicy::kDelete,
-            .key_index = true}) {}
+            .key_index = true}) {
+    keyed_.cache_bytes = large ? 16 << 20 : 0;
+  }
 
   void Step() {
     const int64_t choice = Below(20);
     if (choice < 9) Append();
+    if (choice < 2 && large_) keyed_.Append(kManyRecords, 0, [](int64_t) { return -1; });
+    if (choice == 9 && large_) keyed_.clock.Advance(absl::Minutes(2));
     if (choice >= 9 && choice < 14) Must(keyed_.log.RunMaintenance());
     if (choice == 14) DeleteRecords();
     if (choice == 15 && compacted_) Compact();
@@ -375,16 +492,17 @@ class RandomKeyedLog {
       Log reader = OpenLog(keyed_.Options(OpenMode::kReadOnly));
       Compare(Must(reader.OpenTopic("t")));
     }
-    for (const std::string& path : keyed_.Files(kSummary)) {
-      old_summaries_.try_emplace(path, keyed_.Contents(path));
+    for (const std::string& path : keyed_.Files(optional_suffix())) {
+      old_indexes_.try_emplace(path, keyed_.Contents(path));
     }
     Compare(keyed_.topic);
   }
-  bool has_had_summaries() const { return !old_summaries_.empty(); }
+  bool has_had_optional_indexes() const { return !old_indexes_.empty(); }
 
  private:
+  std::string optional_suffix() const { return large_ ? kPartialIndex : kSummary; }
   int64_t Below(int64_t end) { return static_cast<int64_t>(random_()) % end; }
-  std::string AnyKey() { return Key(Below(3) == 0 ? Below(3) : Below(1500)); }
+  std::string AnyKey() { return Key(Below(3) == 0 ? Below(3) : Below(Below(2) == 0 ? 30 : 1500)); }
 
   void Append() {
     for (int64_t left = Below(80); left > 0; --left) {
@@ -411,9 +529,10 @@ class RandomKeyedLog {
       if (!events.empty()) events.erase(events.begin(), events.end() - 1);
     }
   }
-  // Deletes, corrupts or truncates an index file, or replaces a summary with an outdated one.
+  // Deletes, corrupts or truncates an index file, or replaces it with an outdated one.
   void CorruptIndexFile() {
-    const std::vector<std::string> paths = keyed_.Files(Below(2) == 0 ? kSummary : ".keyindex");
+    const std::vector<std::string> paths =
+        keyed_.Files(Below(2) == 0 ? optional_suffix() : ".keyindex");
     if (paths.empty()) return;
     const std::string& path = paths[static_cast<std::size_t>(Below(std::ssize(paths)))];
     std::string bytes = keyed_.Contents(path);
@@ -422,8 +541,8 @@ class RandomKeyedLog {
     const auto position = static_cast<std::size_t>(Below(std::ssize(bytes)));
     if (choice == 1) bytes[position] ^= 1;
     if (choice == 2) bytes.resize(position);
-    if (choice == 3 && !old_summaries_.empty()) {
-      bytes = std::next(old_summaries_.begin(), Below(std::ssize(old_summaries_)))->second;
+    if (choice == 3 && !old_indexes_.empty()) {
+      bytes = std::next(old_indexes_.begin(), Below(std::ssize(old_indexes_)))->second;
     }
     keyed_.Overwrite(path, bytes);
   }
@@ -443,21 +562,22 @@ class RandomKeyedLog {
 
   std::mt19937 random_;
   const bool compacted_;
+  const bool large_;
   KeyedLog keyed_;
   std::map<std::string, Events> model_;
-  std::map<std::string, std::string> old_summaries_;  // by path
+  std::map<std::string, std::string> old_indexes_;  // by path
   int64_t start_ = 0;
 };
 
 TEST_CASE("key lookups match a reference model under random operations and corrupt indexes",
           "[scenario][promise:key-history][once]") {
-  const uint32_t seed = GENERATE(range(1u, 9u));
-  RandomKeyedLog log(seed, /*compacted=*/seed % 2 == 0);
+  const uint32_t seed = GENERATE(range(1u, 13u));
+  RandomKeyedLog log(seed, /*compacted=*/seed % 2 == 0, /*large=*/seed > 8);
   for (int step = 0; step < 120; ++step) {
     INFO("seed " << seed << ", step " << step);
     log.Step();
   }
-  CHECK(log.has_had_summaries());
+  CHECK(log.has_had_optional_indexes());
 }
 
 }  // namespace

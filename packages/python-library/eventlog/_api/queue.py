@@ -27,6 +27,8 @@ from eventlog._topics.log_state import LogState
 
 _SCRIPTS = ("__main__", "__mp_main__")  # another process imports such a module under its real name
 
+type _Taken = Job | tuple[_core.Queue, int] | None
+
 
 @public
 class Queue(Reader):
@@ -273,7 +275,7 @@ class Queue(Reader):
             membership.close()
         return membership.open()
 
-    def _take(self, deadline: float) -> Job | tuple[_core.Queue, int] | None:
+    def _take(self, deadline: float) -> _Taken:
         """Returns the next job. If it must wait, returns the native queue and the descriptor that it owns."""
         native = self._open()
         while hold := native.take():
@@ -311,19 +313,18 @@ def _is_async(function: Callable[..., object]) -> bool:
 class _AsyncLoop(AsyncIterator[Job]):
     """Not a generator, because a generator left by `break` would hold its job until the event loop collects it."""
 
-    def __init__(self, take: Callable[[float], Job | tuple[_core.Queue, int] | None], timeout: float) -> None:
+    def __init__(self, take: Callable[[float], _Taken], timeout: float) -> None:
         self._take_blocking = take
         self._timeout = timeout
+        self._deadline = 0.0
         self._job: Job | None = None
 
     async def __anext__(self) -> Job:
-        job, self._job = self._job, None
-        if job is not None:
-            await in_thread(acknowledge, job, job.done)
-        deadline = monotonic() + self._timeout
         try:
-            while isinstance(found := await self._take(deadline), tuple):
-                await wait_async(found[1], deadline)
+            found = await self._take(self._finish_and_take)
+            while isinstance(found, tuple):
+                await wait_async(found[1], self._deadline)
+                found = await self._take(lambda: self._take_blocking(self._deadline))
         except Closed:
             raise StopAsyncIteration from None
         if found is None:
@@ -331,12 +332,20 @@ class _AsyncLoop(AsyncIterator[Job]):
         self._job = found
         return found
 
-    async def _take(self, deadline: float) -> Job | tuple[_core.Queue, int] | None:
+    def _finish_and_take(self) -> _Taken:
+        """One call, because the switch to a thread and back costs several times as much as both steps."""
+        job, self._job = self._job, None
+        if job is not None:
+            acknowledge(job, job.done)
+        self._deadline = monotonic() + self._timeout
+        return self._take_blocking(self._deadline)
+
+    async def _take(self, take: Callable[[], _Taken]) -> _Taken:
         import asyncio
 
-        results: list[Job | tuple[_core.Queue, int] | None] = []
+        results: list[_Taken] = []
         try:
-            await in_thread(lambda: results.append(self._take_blocking(deadline)))
+            await in_thread(lambda: results.append(take()))
         except asyncio.CancelledError:
             if results and isinstance(job := results[0], Job):
                 await in_thread(acknowledge, job, claim_of(job).give_back)

@@ -83,7 +83,6 @@ _NAMES = {
     "Log::Reopen": "Log.reopen",
     "Log::Close": "Log.close",
     "Command::Read, Command::Append or Aggregates::Load(command, stream)": "tx.read, tx.append or tx.load",
-    "Erase or FinishErasures": "erase or finish_erasures",
     ", and that it calls Commit": "",
     "call eventlog::AddKafkaCodecs() first": "this package reads LZ4 only",
     "max_record_bytes": "the limit for a record",

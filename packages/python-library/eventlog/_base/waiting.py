@@ -120,15 +120,21 @@ async def in_thread[**P, R](function: Callable[P, R], *args: P.args, **kwargs: P
     """Runs a call on a thread. A cancelled task still waits for it, or it would not know what was done."""
     import asyncio
 
-    limit = WaitLimit()
-    call = asyncio.get_running_loop().run_in_executor(_executor(), limit.run, partial(function, *args, **kwargs))
+    def notify(_: object) -> None:
+        with suppress(RuntimeError):  # the event loop is closed
+            loop.call_soon_threadsafe(has_ended.set)
+
+    # `run_in_executor` with `asyncio.wait` would need a further iteration of the event loop.
+    loop, has_ended, limit = asyncio.get_running_loop(), asyncio.Event(), WaitLimit()
+    call = _executor().submit(limit.run, partial(function, *args, **kwargs))
+    call.add_done_callback(notify)
     try:
-        await asyncio.wait([call])
+        await has_ended.wait()
     except asyncio.CancelledError:
         limit.shorten()
-        while not call.done():
+        while not has_ended.is_set():
             with suppress(asyncio.CancelledError):
-                await asyncio.wait([call])
+                await has_ended.wait()
         if error := call.exception():
             logger.warning("a call from a cancelled task has failed: %s", error)
         raise

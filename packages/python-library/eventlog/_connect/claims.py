@@ -4,12 +4,14 @@ src/features/connect/claim.cc makes the same decisions.
 """
 
 import os
+import shlex
 from enum import Enum, auto
 from typing import NamedTuple
 
 from eventlog._base.errors import Error
 from eventlog._database.link import Link
 from eventlog._database.tables import TableName
+from eventlog._topics.log_state import LogState
 
 _CREATE = """CREATE TABLE {claims} (kind text, name text, owner text NOT NULL, detail text NOT NULL DEFAULT '',
     PRIMARY KEY (kind, name))"""
@@ -82,7 +84,9 @@ class Action(Enum):
 class Claim:
     """Keep it across reconnects, so that a log in memory that has lost its claim to another does not take it back."""
 
-    def __init__(self, connector: str) -> None:
+    def __init__(self, log: LogState, connector: str) -> None:
+        directory = shlex.quote(os.fsdecode(log.identity)) if isinstance(log.identity, bytes) else "LOG"
+        self.adopt_command = f"`eventlog connector adopt {directory} {connector}`"  # for error messages
         self._connector = connector
         self._was_held = False
         self.detail = ""  # of the claim that was kept or taken last. A new one is a random ID for an outbox
@@ -127,7 +131,7 @@ class Claim:
         what = "the table" if self._row.kind == "outbox" else "the position in"
         return Error(
             f"{what} {self._row.table} belongs to {other}, but {self._connector} runs on the log {self._owner}. Check "
-            f"the log's directory and the database's address. To move it to this log, {self._remedy()}",
+            f"the log's directory and the database's address. To move it to this log, {self.remedy()}",
             "WRONG_LOG",
         )
 
@@ -135,9 +139,9 @@ class Claim:
         what = "was created again or belongs to another database" if table.exists else "is missing"
         return Error(
             f"the table {self._row.table} {what}, but the log has a position for {self._connector}. Restore the table. "
-            f"To continue at the log's position instead, {self._remedy()}. A second database needs its own name",
+            f"To continue at the log's position instead, {self.remedy()}. A second database needs its own name",
             "DURABLE_DATA_MISSING",
         )
 
-    def _remedy(self) -> str:
-        return f"call `adopt()`, or run `eventlog connector adopt LOG {self._connector}`"
+    def remedy(self) -> str:
+        return f"call `adopt()`, or run {self.adopt_command}"

@@ -10,7 +10,7 @@ from typing import Literal, Self
 
 from eventlog import _core
 from eventlog._base.arguments import check_name
-from eventlog._base.errors import Error, closed
+from eventlog._base.errors import Error, Reason, closed
 from eventlog._base.per_process import PerProcess
 from eventlog._base.time import Duration, to_timeout
 from eventlog._base.waiting import gives_up, in_thread, monotonic
@@ -113,7 +113,8 @@ class Background(ABC):
         if (runner := self._runner()) is not None:
             runner.work_in_foreground()
 
-    def _wait_until(self, is_done: Callable[[], bool], timeout: Duration | None) -> None:
+    def _wait_until(self, is_done: Callable[[], bool], timeout: Duration | None, *fatal: Reason) -> None:
+        """Raises the runner's error if its reason is "WRONG_LOG" or one of `fatal`."""
         deadline, runner = monotonic() + to_timeout(timeout), self._runner()
         stale_steps = 0 if runner is None else runner.supervisor.steps + 1  # that one may have begun before the call
         self._wake()
@@ -122,7 +123,7 @@ class Background(ABC):
             if (
                 runner is not None
                 and isinstance(error := runner.supervisor.error, Error)
-                and error.reason == "WRONG_LOG"
+                and error.reason in ("WRONG_LOG", *fatal)
             ):
                 if runner.supervisor.steps > stale_steps and runner.supervisor.error is error:
                     raise error

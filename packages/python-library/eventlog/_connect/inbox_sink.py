@@ -65,8 +65,7 @@ class InboxSink:
         try:
             self._reader.resume([position for place, position in self._offsets.stored.items() if place in starts])
         except Error as error:
-            error.add_note("To continue at the position that the log stores, call `adopt()`.")
-            raise
+            raise self._offsets.with_remedy(error) from None
         self._commit(self._reader.positions())  # so that it has a lag even if the first record fails
 
     def move(self) -> bool:

@@ -35,7 +35,7 @@ class OffsetsTable:
         self.stored: Positions = {}
         self._log = log
         self._name = name
-        self._claim = Claim(name)
+        self._claim = Claim(log, name)
 
     def open(self, link: Link, starts: Positions, adopts: bool) -> None:
         """Claims the rows, and reads them. `starts` has the first offset of each partition of the inbox."""
@@ -81,6 +81,16 @@ class OffsetsTable:
             ):
                 raise Error(f"another client has changed the stored offsets of {self._name}", "CONFLICT")
         return self.stored | ends
+
+    def with_remedy(self, error: Error) -> Error:
+        """For an error from resuming at the stored offsets. `Log.health` would omit a note."""
+        message = f"{error}. To continue at the log's position, {self._claim.remedy()}"
+        if error.reason in ("LOG_TRUNCATED", "BEYOND_HIGH_WATERMARK"):
+            message += (
+                ". Records that are produced again after a restore are then applied again, unless the handler "
+                "deduplicates by the header `id`"
+            )
+        return type(error)(message, error.reason, error.offset)
 
     def _read(self, table: TableName) -> list[_core.Position]:
         return [_core.Position(*row) for row in self._link.execute(_READ.format(table=table), name=self._name)]

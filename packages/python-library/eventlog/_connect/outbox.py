@@ -169,7 +169,7 @@ class Outbox(Connector):
     def catch_up(self, timeout: Duration | None = None) -> None:
         """Waits until the log has all rows that are committed now, whichever process relays.
 
-        Raises `TimeoutError`, and `Error` ("WRONG_LOG") if the table belongs to another log.
+        Raises `TimeoutError`, or `Error` if the table needs adoption ("WRONG_LOG", "DURABLE_DATA_MISSING").
         """
         last_id: int | None = None
 
@@ -182,7 +182,7 @@ class Outbox(Connector):
             return last_id is not None and not self._table.has_backlog(link, last_id)
 
         with closing(self._driver.connect()) as link:
-            self._wait_until(is_done, timeout)
+            self._wait_until(is_done, timeout, "DURABLE_DATA_MISSING")
 
     def close(self) -> None:
         """Ends the relay after its current batch. Another process then takes over. `append` raises `Closed`.

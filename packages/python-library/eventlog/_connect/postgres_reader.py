@@ -247,7 +247,7 @@ class PostgresReader:
         raise Error(
             f"{what} was restored from a backup: batch {in_log} of {self._table} is the last one in the log, but batch "
             f"{self._batches} is the last one that the database delivered. {remedy}. Then run "
-            f"`eventlog connector adopt LOG {self._name}`",
+            f"{self._claim.adopt_command}",
             "DURABLE_DATA_MISSING",
         )
 

@@ -57,7 +57,7 @@ class PostgresTable:
         self._driver = driver
         schema, _, bare_name = table.rpartition(".")
         self._given = self._table = TableName(schema, bare_name)
-        self._claim = Claim(name)
+        self._claim = Claim(log, name)
         self._next_notification = -math.inf
         self.must_prepare = True
 

@@ -5,16 +5,19 @@ from contextlib import ExitStack, closing
 
 from eventlog import _core
 from eventlog._base.errors import Error, logger
+from eventlog._base.waiting import monotonic
 from eventlog._connect.dead_letters import Event, dead_letter_topic, to_dead_letter
 from eventlog._connect.supervisor import Failure
 from eventlog._connect.table import Batch, Table, TableReader, stored_position, to_position
 from eventlog._database.driver import Driver
+from eventlog._database.link import Link
 from eventlog._jobs.job import is_key_id
 from eventlog._topics.log_state import LogState
 from eventlog._topics.retention import settings_of
 from eventlog._topics.topic import alter_topic
 
 _PART_BYTES = 4 << 20  # a larger dead letter could exceed the limit for a write
+_COUNT_SECONDS = 10.0  # between counts of the backlog, while every read finds rows
 
 
 class OtherDatabase(Error):
@@ -23,6 +26,7 @@ class OtherDatabase(Error):
 
 class Relay:
     _member: _core.Member
+    _link: Link
     _reader: TableReader
 
     def __init__(self, log: LogState, name: str, driver: Driver, table: Table) -> None:
@@ -33,19 +37,30 @@ class Relay:
         self._opened = ExitStack()
         self._topics: dict[str, _core.Topic] = {}
         self._indexed: set[str] = set()
+        self._next_count: float | None = None
         self._same_table = ""  # the ID that another relay has reported, and that this table was seen to have
 
     def open(self, member: _core.Member) -> None:
         self._member = member
-        link = self._opened.enter_context(closing(self._driver.connect()))
+        self._opened.callback(self._forget_backlog)
+        self._link = self._opened.enter_context(closing(self._driver.connect()))
         position = stored_position(self._log, self._name)
-        self._reader = self._table.open_reader(link, position, adopts=member.is_adopting())
+        self._reader = self._table.open_reader(self._link, position, adopts=member.is_adopting())
         self._opened.callback(self._reader.close)
         if position and self._reader.is_at_start:  # after an adoption
             self._store(Batch([], "", {}))
 
     def move(self) -> bool:
-        return self._reader.move(self._store)
+        if not self._reader.move(self._store):
+            self._forget_backlog()
+            return False
+        if self._next_count is None:
+            self._next_count = monotonic() + _COUNT_SECONDS
+        elif monotonic() >= self._next_count:
+            rows, millis = self._table.backlog(self._link)
+            self._member.note_backlog(rows, millis or 0)
+            self._next_count = monotonic() + _COUNT_SECONDS
+        return True
 
     def failures(self) -> Sequence[Failure]:
         return []  # a row that the log rejects is a dead letter
@@ -72,6 +87,10 @@ class Relay:
         self._topics.clear()  # one may have been deleted
         self._indexed.clear()
         self._opened.close()
+
+    def _forget_backlog(self) -> None:
+        self._next_count = None
+        self._member.note_backlog(0, 0)
 
     def _store(self, batch: Batch) -> None:
         errors = dict(batch.errors)

@@ -50,18 +50,18 @@ class Position(NamedTuple):
         except ValueError:
             raise Error("the stored position belongs to another kind of source: choose a new name") from None
 
-    def mismatch(self, link: Link, connector: str, *, may_be_deleted: bool) -> Error | None:
+    def mismatch(self, link: Link, claim: Claim, *, may_be_deleted: bool) -> Error | None:
         """Returns the error if the table does not contain this row."""
         [(token, last_id)] = link.execute(_CHECK, id=self.id)
         was_deleted = token is None and last_id >= self.id
         if self.id == 0 or token == self.token or (was_deleted and may_be_deleted):
             return None
-        why = "the database is older: it was restored from a backup, or lost its last transactions"
+        why = "the database is older: it was recreated or restored from a backup, or lost its last transactions"
         if was_deleted:
             why = "that row was deleted: the log was restored from a backup, or the table was emptied"
         return Error(
             f"the log contains the events up to id {self.id}, but {why}. To send all events now in the outbox, "
-            f"including any that the log already contains, run `eventlog connector adopt LOG {connector}`",
+            f"including any that the log already contains, run {claim.adopt_command}",
             "DURABLE_DATA_MISSING",
         )
 
@@ -71,10 +71,9 @@ def claim_row(link: Link) -> ClaimRow:
 
 
 class SqliteReader:
-    def __init__(self, link: Link, path: str, name: str, claim: Claim, owner: str, position: Position) -> None:
+    def __init__(self, link: Link, path: str, claim: Claim, owner: str, position: Position) -> None:
         """`path` is empty for a database in memory."""
         self._link = link
-        self._name = name
         self._claim = claim
         self._owner = owner
         self._position = position
@@ -94,7 +93,7 @@ class SqliteReader:
             raise Error(f"{self._path} was replaced")
         # Read and sync within one transaction, so that a checkpoint cannot overwrite the rows before they are durable.
         with self._link.transaction():
-            if error := self._position.mismatch(self._link, self._name, may_be_deleted=True):
+            if error := self._position.mismatch(self._link, self._claim, may_be_deleted=True):
                 raise error
             self._claim.check()
             batch = self._link.run(read_rows(_IN_BATCH, id=self._position.id))

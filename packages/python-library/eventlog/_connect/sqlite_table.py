@@ -41,7 +41,7 @@ class SqliteTable:
         self._log = log
         self._name = name
         self._driver = driver
-        self._claim = Claim(name)
+        self._claim = Claim(log, name)
         self._exists = False
         self._waits_for_commit_until = -math.inf  # of the application's transaction in which `prepare` has claimed it
 
@@ -78,7 +78,7 @@ class SqliteTable:
                 self._name,
                 deleted,
             )
-        return SqliteReader(link, path, self._name, self._claim, owner, start)
+        return SqliteReader(link, path, self._claim, owner, start)
 
     def insert(self, rows: Sequence[Event]) -> Steps[None]:
         position = self._position()
@@ -116,7 +116,7 @@ class SqliteTable:
             if not TABLE.exists(link) or (claim := claim_row(link).read()) is None:
                 return None
             if claim.owner == self._log.native.lineage():
-                is_restored = position.mismatch(link, self._name, may_be_deleted=True) is not None
+                is_restored = position.mismatch(link, self._claim, may_be_deleted=True) is not None
                 return None if is_restored else int(link.execute(_LAST_ID)[0][0])
         if not relays and not is_in_memory(claim.owner):
             raise Error(f"only the log {claim.owner} knows which rows of {TABLE} it has received", "WRONG_LOG")
@@ -137,7 +137,7 @@ class SqliteTable:
         with link.transaction():
             table = _inspect(link, knows_position)
             action = self._claim.decide(row, owner, table, knows_position=knows_position, adopts=adopts)
-            error = position.mismatch(link, self._name, may_be_deleted=False) if table.exists else None
+            error = position.mismatch(link, self._claim, may_be_deleted=False) if table.exists else None
         if error is not None and not adopts:
             raise error
         if action is Action.KEEP and table.exists:

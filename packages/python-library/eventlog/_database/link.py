@@ -10,13 +10,14 @@ from eventlog._base.errors import Error
 from eventlog._base.waiting import wait
 from eventlog._database.kinds import Dialect, is_instance, kind_of
 from eventlog._database.own_loop import OwnLoop
-from eventlog._database.statements import Rows, Statement, Steps, drive
+from eventlog._database.statements import Rows, Statement, Steps, drive, execute, statement
 from eventlog._database.watchdog import Watchdog
 
 ENDS_TRANSACTION = "eventlog ends this transaction: do not commit it or roll it back"
 
 _SQLITE_OK, _SQLITE_DENY, _SQLITE_TRANSACTION = 0, 1, 22
 _POSTGRES_IDLE = 0
+_NO_CONTEXT = nullcontext()
 
 # A pooler may run each transaction in another session. If this machine dies, the keepalives release its locks.
 _START = """SELECT pg_backend_pid(), CAST(extract(epoch FROM pg_postmaster_start_time()) AS text),
@@ -53,6 +54,28 @@ class HandlerError(Exception):
         self.index: int | None = None  # of the item, if the caller knows it
 
 
+class _BlamingHandlers:
+    """Converts exceptions to `HandlerError`. Not a generator, which would cost more per record than an INSERT."""
+
+    def __enter__(self) -> None:
+        pass
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        if error is None or isinstance(error, FatalError | KeyboardInterrupt | GeneratorExit):
+            return
+        if isinstance(error, Exception):
+            if "not authorized" in str(error):
+                error.add_note(ENDS_TRANSACTION)
+            raise HandlerError(error) from None
+        # For example CancelledError, which would end the thread.
+        failure = RuntimeError(f"the handler has raised {error!r}")
+        failure.__cause__ = error
+        raise HandlerError(failure) from None
+
+
+blaming_handlers = _BlamingHandlers()
+
+
 class Session(NamedTuple):
     """Identifies an open transaction in PostgreSQL."""
 
@@ -77,6 +100,7 @@ class Link(ABC):
         self._is_active = False  # inside `transaction` or `begin`
         self._has_called = False  # a handler has run in the open transaction
         self._is_borrowed = False
+        self._is_synchronous = False  # a call has shown that handlers receive a synchronous object
         self._was_notified = False  # during a statement, perhaps of a commit that it did not see
 
     def watch(self, connect: Callable[[], Link], abandoned: list[Session]) -> None:
@@ -105,6 +129,12 @@ class Link(ABC):
             return len(self.execute(f"{sql} RETURNING 1", **parameters))
         self.execute(sql, **parameters)  # SQLite has RETURNING only since 3.35
         return int(self.execute("SELECT changes()")[0][0])
+
+    def pragma(self, text: str) -> Any:
+        """Runs a PRAGMA of SQLite without beginning a transaction, and returns its first value."""
+        if hasattr(self._raw, "execute_fetchall"):  # aiosqlite
+            return self._loop.run(self._raw.execute_fetchall(f"PRAGMA {text}"))[0][0]
+        return execute(self._raw, statement(f"PRAGMA {text}"))[0][0]
 
     def run[T](self, steps: Steps[T]) -> T:
         """Runs statements as `execute` does."""
@@ -159,7 +189,7 @@ class Link(ABC):
         """Calls a handler, which may be `async def`, with the transaction of `begin` and the arguments."""
         self._restore_lock_timeout()
         self._has_called = True
-        with self._watching(may_idle=True), self._blaming_handlers(), span or nullcontext():
+        with self._watching(may_idle=True), blaming_handlers, span or _NO_CONTEXT:
             self._call(handler, arguments)
             self._flush()
             if not self.is_open():
@@ -221,10 +251,13 @@ class Link(ABC):
         return nullcontext(self._raw)
 
     def _call(self, handler: Callable[..., object], arguments: tuple[object, ...]) -> None:
-        if isinstance(result := handler(self._handle, *arguments), Awaitable):
+        result = handler(self._handle, *arguments)
+        if result is not None and isinstance(result, Awaitable):
             self._loop.run(result)
-        elif hasattr(self._handle, "__aenter__") or is_instance(self._handle, "asyncpg", "Connection"):
-            raise TypeError(f"with an asynchronous database, the handler must be `async def`, not {handler!r}")
+        elif not self._is_synchronous:
+            if hasattr(self._handle, "__aenter__") or is_instance(self._handle, "asyncpg", "Connection"):
+                raise TypeError(f"with an asynchronous database, the handler must be `async def`, not {handler!r}")
+            self._is_synchronous = True
 
     def _flush(self) -> None:  # noqa: B027
         """Sends the changes that an ORM has buffered, and raises if it has abandoned the transaction."""
@@ -238,7 +271,7 @@ class Link(ABC):
 
     def _run(self, step: Statement) -> Rows:
         if self._is_active:
-            with self._watching(), self._blaming_handlers() if self._has_called else nullcontext():
+            with self._watching(), blaming_handlers if self._has_called else nullcontext():
                 return self._execute(step)
         with self.transaction():
             return self._run(step)
@@ -264,7 +297,7 @@ class Link(ABC):
                     transaction.__exit__(type(error), error, error.__traceback__)
                 raise
             may_idle = self._has_called and self._runs_commit_hooks
-            with self._watching(may_idle=may_idle), self._blaming_handlers() if self._has_called else nullcontext():
+            with self._watching(may_idle=may_idle), blaming_handlers if self._has_called else nullcontext():
                 transaction.__exit__(None, None, None)
         finally:
             if self._session is not None and self._watchdog is not None and self._watchdog.has_fired:
@@ -294,24 +327,9 @@ class Link(ABC):
         if isinstance(result := self._raw.set_authorizer(authorizer), Awaitable):  # of aiosqlite
             self._loop.run(result)
 
-    @contextmanager
-    def _blaming_handlers(self) -> Iterator[None]:
-        try:
-            yield
-        except (FatalError, KeyboardInterrupt, GeneratorExit):
-            raise
-        except Exception as error:
-            if "not authorized" in str(error):
-                error.add_note(ENDS_TRANSACTION)
-            raise HandlerError(error) from None
-        except BaseException as cause:  # such as CancelledError, which would end the thread
-            failure = RuntimeError(f"the handler has raised {cause!r}")
-            failure.__cause__ = cause
-            raise HandlerError(failure) from None
-
     def _watching(self, *, may_idle: bool = False) -> AbstractContextManager[None]:
         if self._watchdog is None:
-            return nullcontext()
+            return _NO_CONTEXT
         session = self._session
         return self._watchdog.watching(None if session is None else partial(self._has_session, session, may_idle))
 

@@ -14,7 +14,7 @@ from sqlalchemy.util import greenlet_spawn
 from eventlog._base.errors import Error
 from eventlog._database.driver import Driver
 from eventlog._database.kinds import DIALECTS
-from eventlog._database.link import ENDS_TRANSACTION, Link
+from eventlog._database.link import ENDS_TRANSACTION, Link, blaming_handlers
 from eventlog._database.own_loop import OwnLoop
 from eventlog._database.statements import Rows, Statement, binds_of, execute, statement
 
@@ -134,7 +134,7 @@ class _SessionLink(Link):
             raise TypeError(f"{type(session).__name__} chooses its own connections: pass the engine instead")
         try:
             yield handle
-            with self._watching(may_idle=True), self._blaming_handlers():
+            with self._watching(may_idle=True), blaming_handlers:
                 self._sync(session.commit)
         finally:
             with suppress(Exception):  # the transaction's own error follows

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime
 from functools import partial
+from types import SimpleNamespace
 from typing import Any, NamedTuple, TypeVarTuple
 
 from eventlog import _core
@@ -22,6 +23,7 @@ from eventlog._events.event import (
     Payload,
     Recorded,
     decode,
+    decode_payload,
     encode,
     is_declared,
     is_event,
@@ -64,8 +66,11 @@ class Definition(NamedTuple):
 
 
 class _Folder:
-    """A state, and the methods through which the library updates it. Only stored events are applied to it."""
+    """A state, and the methods through which the library updates it. It is never a copy, so it equals a replay."""
 
+    state: Any
+    ahead: tuple[Payload, ...] | None  # applied, but not seen in the store yet. None: other events were stored instead
+    _image: StateImage | None  # of the state as it is
     _source: StateSource | None
     _recent: tuple[Payload, ...]  # the events since the source's image
 
@@ -76,18 +81,33 @@ class _Folder:
         self.reset()
 
     def reset(self) -> None:
-        self.state = self._definition.initial()
-        self._drop_source()
+        self._start_with(self._definition.initial())
 
     def apply(self, page: list[_core.StoredEvent]) -> None:
         apply, skips = self._definition.apply, self._definition.skip_unknown_types
         for stored in page:
-            if not skips or is_declared(stored.type):
-                self.state = apply(self.state, decode(stored))
+            if skips and not is_declared(stored.type):
+                continue
+            if self.ahead == ():
+                self.state, self._image = apply(self.state, decode(stored)), None
                 if self._source is not None:
-                    self._add_recent((stored.type, stored.schema_version, stored.data))
+                    self._add_recent(_payload_of(stored))
+            elif self.ahead is not None:
+                self.ahead = self.ahead[1:] if self.ahead[0] == _payload_of(stored) else None
+
+    def leads_to(self, events: tuple[Payload, ...]) -> bool:
+        return self.ahead is not None and self.ahead == events[: len(self.ahead)]
+
+    def run_ahead(self, events: tuple[Payload, ...]) -> None:
+        """Applies the events of a command before they are stored. Needs `leads_to(events)`."""
+        for event in events[len(self.ahead or ()) :]:
+            self.state, self._image = self._definition.apply(self.state, decode_payload(event)), None
+            self._drop_source()
+        self.ahead = events
 
     def save(self) -> str | None:
+        if self.ahead != ():
+            return None
         try:
             text = json_codec.encode(self.state)
             problem = state_difference(self.state, json_codec.decoder(self._definition.state_type)(text))
@@ -100,21 +120,32 @@ class _Folder:
 
     def restore(self, data: bytes) -> bool:
         try:
-            self.state = json_codec.decoder(self._definition.state_type)(data)
+            self._start_with(json_codec.decoder(self._definition.state_type)(data))
         except Exception:  # the stream is replayed instead
             return False
-        self._drop_source()
         return True
 
-    def source(self) -> tuple[StateSource, tuple[Payload, ...]]:
-        """Returns a source, and the events with which it yields copies of the state. Raises as `StateImage` does."""
+    def image(self) -> StateImage | None:
+        """None if the state cannot be copied."""
+        if self._image is None:
+            with suppress(TypeError, RecursionError):
+                self._image = StateImage(self)
+        return self._image
+
+    def source(self) -> tuple[StateSource | None, tuple[Payload, ...]]:
+        """Returns a source, and the events with which it yields copies of the state. None if they are not faithful."""
         if self._source is not None:
             return self._source, self._recent
-        image = StateImage(self.state)
+        if (image := self.image()) is None or not image.is_faithful:
+            return None, ()
         source = StateSource(image.copy, self._definition.apply)
-        if image.faithful_bytes > _IMAGE_BYTES_PER_EVENT:
-            self._source, self._budget_bytes = source, image.faithful_bytes
+        if image.size > _IMAGE_BYTES_PER_EVENT:
+            self._source, self._budget_bytes = source, image.size
         return source, ()
+
+    def _start_with(self, state: Any) -> None:
+        self.state, self.ahead, self._image = state, (), None
+        self._drop_source()
 
     def _add_recent(self, event: Payload) -> None:
         self._recent += (event,)
@@ -124,6 +155,10 @@ class _Folder:
 
     def _drop_source(self) -> None:
         self._source, self._recent = None, ()
+
+
+def _payload_of(stored: _core.StoredEvent) -> Payload:
+    return stored.type, stored.schema_version, stored.data
 
 
 class _Cache:
@@ -150,27 +185,46 @@ class _Cache:
 
 
 class Loaded:
-    """An aggregate as one attempt of a command has read it. The `events` of a call begin with those of the last."""
+    """An aggregate as one attempt of a command has read it. The `events` of a call begin with those of the last.
 
-    def __init__(self, definition: Definition, version: int, source: StateSource, recent: tuple[Payload, ...]) -> None:
+    Events are applied to a copy from `source`, so that a failure leaves the cached state intact. If a copy may evolve
+    differently, `run_ahead` applies them to the cached state itself, and a failure costs the next command a replay.
+    """
+
+    def __init__(
+        self,
+        definition: Definition,
+        version: int,
+        source: StateSource | None,
+        recent: tuple[Payload, ...],
+        run_ahead: Callable[[tuple[Payload, ...]], Callable[[], Any]],
+    ) -> None:
         self._definition = definition
         self._source = source
         self._recent = recent
+        self._run_ahead = run_ahead
         self._applied = 0  # how many of the attempt's events the source includes
         self.version = version
 
     def state_after(self, events: Sequence[NewEvent] = ()) -> Any:
-        """Returns a new object each time, so neither the caller nor a failure can change the cached state."""
-        state = self._source.take(self._payloads(events))
-        if len(events) - self._applied > 2 * _MOST_REAPPLIED_EVENTS:  # the handler alternates loads and appends
-            with suppress(TypeError, RecursionError):
-                self._source = StateSource(StateImage(state).copy, self._definition.apply)
-                self._recent, self._applied = (), len(events)
-        return state
+        """Returns a new object each time, so the caller cannot change the cached state."""
+        if self._source is None:
+            return self._run_ahead(self._payloads(events))()
+        if len(events) - self._applied <= 2 * _MOST_REAPPLIED_EVENTS:
+            return self._source.take(self._payloads(events))
+        owner = SimpleNamespace(state=self._source.take(self._payloads(events)))
+        self._source, self._recent, self._applied = None, (), 0
+        with suppress(TypeError, RecursionError):  # the handler alternates loads and appends
+            if (image := StateImage(owner)).is_faithful:
+                self._source, self._applied = StateSource(image.copy, self._definition.apply), len(events)
+        return owner.state
 
     def check(self, events: Sequence[NewEvent]) -> Callable[[], Any]:
         """Raises if the events cannot be applied. Returns a function that returns the state after them."""
-        self._source.check(payloads := self._payloads(events))
+        payloads = self._payloads(events)
+        if self._source is None:
+            return self._run_ahead(payloads)
+        self._source.check(payloads)
         return partial(self._source.take, payloads)
 
     def _payloads(self, events: Sequence[NewEvent]) -> tuple[Payload, ...]:
@@ -303,20 +357,32 @@ class Aggregates[S]:
     def _load_in(self, command: _core.Command, stream: str) -> Loaded:
         cache, definition = self._caches.get(), self._definition
         folder = self._fold(command, stream, cache.take(stream))
+        run_ahead = partial(self._run_ahead, command, stream)
         if (version := folder.mark.version) < 0:
-            return Loaded(definition, version, StateSource(definition.initial, definition.apply), ())
-        try:
-            source, recent = folder.source()
-        except TypeError, RecursionError:  # each further copy is a replay
-            unused = [folder.state]
-            source = StateSource(
-                lambda: unused.pop() if unused else self._fold(command, stream).state, definition.apply
-            )
-            return Loaded(definition, version, source, ())
+            return Loaded(definition, version, StateSource(definition.initial, definition.apply), (), run_ahead)
+        source, recent = folder.source()
+        if source is None and (image := folder.image()) is not None:
+            run_ahead = partial(self._run_ahead, command, stream, stored=image)
         cache.put(stream, folder)
-        return Loaded(definition, version, source, recent)
+        return Loaded(definition, version, source, recent, run_ahead)
 
-    def _fold(self, command: _core.Command, stream: str, cached: _Folder | None = None) -> _Folder:
+    def _run_ahead(
+        self, command: _core.Command, stream: str, events: tuple[Payload, ...], stored: StateImage | None = None
+    ) -> Callable[[], Any]:
+        """Returns a function that returns the state after the events, once."""
+        if stored is not None and not events:
+            return stored.copy
+        cache = self._caches.get()
+        folder = self._fold(command, stream, cache.take(stream), events)
+        folder.run_ahead(events)
+        if (image := folder.image()) is None:  # the caller receives the original, so the next load is a replay
+            return lambda: folder.state
+        cache.put(stream, folder)
+        return image.copy
+
+    def _fold(
+        self, command: _core.Command, stream: str, cached: _Folder | None, next_events: tuple[Payload, ...] = ()
+    ) -> _Folder:
         definition = self._definition
         folder = cached or _Folder(definition, stream)
         try:
@@ -325,7 +391,7 @@ class Aggregates[S]:
             if cached is not None:
                 self._caches.get().put(stream, cached)
             raise Restart(str(error)) from None
-        return folder
+        return folder if folder.leads_to(next_events) else self._fold(command, stream, None)
 
     def _load_past(self, stream: str, at: int | datetime) -> S:
         if isinstance(at, datetime):

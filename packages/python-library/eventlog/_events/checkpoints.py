@@ -11,6 +11,7 @@ from eventlog import _core
 from eventlog._connect.claims import ClaimRow, Stored
 from eventlog._database.link import HandlerError, Link
 from eventlog._database.tables import TableName, locate
+from eventlog._events.purge import zero_deleted_rows
 
 _TABLE = "eventlog_checkpoints"
 _CREATE = "CREATE TABLE {table}(name TEXT PRIMARY KEY, position BIGINT NOT NULL)"
@@ -49,6 +50,7 @@ class Checkpoint:
         """Takes the claim, resets the view if that is due, and returns the checkpoint."""
         try:
             with self._link.begin():
+                zero_deleted_rows(self._link)
                 exists = self._lock_tables()
                 found = self._lock_row() if exists else []
                 claim = self._row.read() or Stored("", "")

@@ -1,7 +1,6 @@
 """Calls the handlers of a projection for the events of one transaction."""
 
 from collections.abc import Callable, Sequence
-from contextlib import nullcontext
 from itertools import chain, groupby
 from typing import Any, NamedTuple
 
@@ -56,8 +55,10 @@ class PageApplier:
                 return index
             for event in commit:
                 try:
-                    if event.position not in self._rejected:
-                        with link.savepoint() if is_careful else nullcontext():
+                    if not is_careful:
+                        self._call(link, event)
+                    elif event.position not in self._rejected:
+                        with link.savepoint():
                             self._call(link, event)
                 except HandlerError as failure:
                     if not isinstance(failure.error, Reject) or event.erasure is not None:

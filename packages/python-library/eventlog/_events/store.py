@@ -349,8 +349,8 @@ class EventStore:
     def erase(self, *, stream: str | None = None, tag: str | None = None, within: Duration | None = None) -> int:
         """Erases the events of a stream or of a tag, and returns how many there were. They are invisible at once.
 
-        By default, it returns when no file of the log contains them. With `within`, they stay in the files until
-        `finish_erasures`, which you must call within that time.
+        By default, it returns when no file of the log contains them. With `within`, the open log removes them within
+        that time.
         """
         if (stream is None) == (tag is None):
             raise TypeError("pass either stream= or tag=")
@@ -364,8 +364,18 @@ class EventStore:
         self._state.native.finish_erasures()
 
     def overdue_erasures(self) -> list[Erasure]:
-        """Returns the erasures whose events are still in the files after their deadline."""
+        """Returns the erasures that are unfinished after their deadline."""
         return [to_erasure(each) for each in self._state.native.overdue()]
+
+    @property
+    def erasure_error(self) -> Error | None:
+        """Why this process is retrying an erasure."""
+        native = self._state.native
+        try:
+            native.check_erasures()
+        except Error as error:
+            return error
+        return None
 
     def streams(self, prefix: str = "") -> dict[str, int]:
         """Returns the number of events by stream, sorted by name. Reads the whole store."""

@@ -13,6 +13,7 @@ from eventlog._base.waiting import in_event_loop, in_thread, monotonic, wait, wa
 from eventlog._database.connections import borrowed_link
 from eventlog._events.checkpoints import Checkpoint, Moved
 from eventlog._events.event import Erasure, Query, Recorded, to_erasure
+from eventlog._events.purge import Purge
 from eventlog._events.store_state import StoreState
 from eventlog._topics.closable_reader import ClosableReader
 
@@ -56,6 +57,7 @@ class Subscription[T](ClosableReader[_core.Subscription]):
         self._store = store
         self._settings = settings
         self._view: Checkpoint | None = None
+        self._purge = Purge(store)
         if settings.connection is not None:
             self._link = borrowed_link(settings.connection)
             self._view = Checkpoint(self._link, store.name, settings.name or "")
@@ -136,7 +138,10 @@ class Subscription[T](ClosableReader[_core.Subscription]):
                 continue
             if self._done is None:
                 self._done = self._usable_view().load(self._coordinator, None)
+                self._purge.after_load(self._link)
                 yield self._coordinator.finish
+            elif self._view is not None:
+                self._purge.retry(self._link)
             held = self._native  # owns the descriptor
             yield self._fetch
             events, checkpoint = self._page
@@ -152,7 +157,7 @@ class Subscription[T](ClosableReader[_core.Subscription]):
                 pause = min(2 * pause + 0.0001, MAX_IDLE_SECONDS)
                 yield _Wait(None, monotonic() + pause)
             else:
-                yield _Wait(self._fd, deadline)
+                yield _Wait(self._fd, min(deadline, self._purge.due))
 
     def _deliver(self, events: list[_core.StoredEvent], checkpoint: int) -> _Steps:
         uses_view = self._view is not None and bool(events or self._view.is_far_behind(checkpoint))
@@ -176,6 +181,8 @@ class Subscription[T](ClosableReader[_core.Subscription]):
                 raise
         else:
             self._done = checkpoint
+            if uses_view:
+                self._purge.after_commit(self._link, events)
 
     def _erase(self, erasure: Erasure) -> None:
         if self._settings.on_erase is None:

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
-from itertools import groupby
+from itertools import chain, groupby
 from operator import attrgetter
 from typing import Any, NamedTuple
 
@@ -17,6 +17,7 @@ from eventlog._database.link import HandlerError, Link
 from eventlog._events.checkpoints import Checkpoint, Moved
 from eventlog._events.event import Query
 from eventlog._events.page_applier import Commit, Handlers, PageApplier, Repeat
+from eventlog._events.purge import Purge
 from eventlog._events.store_state import StoreState
 from eventlog._events.subscription import MAX_IDLE_SECONDS
 
@@ -58,6 +59,7 @@ class ViewUpdater:
         self._coordinator = new_coordinator(store, view)
         self._applier = PageApplier(view.handlers)
         self._batches = Batches()
+        self._purge = Purge(store)
         self._opened = ExitStack()
         self._next_check = 0.0
         self._done = -1
@@ -75,6 +77,7 @@ class ViewUpdater:
     def move(self) -> bool:
         try:
             self._check_checkpoint()
+            self._purge.retry(self._link)
             events, searched = self._events.poll(self._done)
             with _standing_aside():
                 checkpoint = self._coordinator.admit(self._done, searched)
@@ -92,13 +95,14 @@ class ViewUpdater:
         return bool(events) or checkpoint != searched
 
     def failures(self) -> list[Failure]:
-        return [] if self._failure is None else [self._failure]
+        failure = self._failure or self._purge.failure
+        return [] if failure is None else [failure]
 
     def wait(self, wake: int) -> None:
         if self._is_idle:
             wait([wake], monotonic() + MAX_IDLE_SECONDS)
         else:
-            wait([wake, self._events.fileno()], self._next_check)
+            wait([wake, self._events.fileno()], min(self._next_check, self._purge.due))
 
     def table_id(self) -> str:
         return ""
@@ -120,6 +124,7 @@ class ViewUpdater:
         failure, self._failure = self._failure, None
         with _standing_aside():
             stored = self._checkpoint.load(self._coordinator, self._view.reset)
+        self._purge.after_load(self._link)
         self._applier.forget()
         self._advance(stored)
         self._coordinator.finish()
@@ -155,6 +160,7 @@ class ViewUpdater:
             except Repeat:
                 continue
             checkpoint = self._checkpoint.stored
+            self._purge.after_commit(self._link, chain.from_iterable(commits[:count]))
             break
         self._advance(checkpoint)
 

@@ -1,10 +1,10 @@
 """Jobs that wait in memory until the caller's transactions commit.
 
 Django's lists of commit callbacks hold them, because it drops those of a transaction or savepoint that is rolled back.
-A job has a callback in each database that it waits for.
+A job has a callback in each database that it waits for. It joins the last transaction if that has an outbox.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from typing import Any
 
 from django.db import connections
@@ -15,23 +15,24 @@ from eventlog._jobs.call import DeferredJob
 
 
 class _WaitingJob:
-    def __init__(self, job: DeferredJob, store: Callable[[], None], outbox_alias: str | None) -> None:
+    def __init__(self, job: DeferredJob, store: Callable[[str | None], None], outbox_aliases: Collection[str]) -> None:
         self.job = job
         self.callbacks: dict[str, _Callback] = {}  # of the databases that have not committed yet
         self._store = store
-        self._outbox_alias = outbox_alias
+        self._outbox_aliases = outbox_aliases
 
     def end_wait(self, alias: str) -> None:
         if self.callbacks.pop(alias, None) is not None and (not self.callbacks or self._joins_transaction()):
+            last = next(iter(self.callbacks), None)
             self.callbacks.clear()
-            self._store()
+            self._store(last)
 
     def is_pending(self) -> bool:
         """False once the job is stored, or one of its transactions is rolled back."""
         return bool(self.callbacks) and all(each in _callbacks_of(alias) for alias, each in self.callbacks.items())
 
     def _joins_transaction(self) -> bool:
-        return self.callbacks.keys() == {self._outbox_alias} and self.is_pending()
+        return len(self.callbacks) == 1 and next(iter(self.callbacks)) in self._outbox_aliases and self.is_pending()
 
 
 class _Callback:
@@ -48,23 +49,24 @@ class _Callback:
 class OnCommit:
     """The transaction of a `TestCase` never commits, so it does not count."""
 
-    def __init__(self, aliases: Iterable[str] | None, outbox_alias: str | None) -> None:
-        """aliases: the databases to wait for; None for all. A job joins the transaction of its outbox's database."""
+    def __init__(self, aliases: Iterable[str] | None, outbox_aliases: Collection[str]) -> None:
+        """aliases: the databases to wait for; None for all."""
         self._aliases = None if aliases is None else frozenset(aliases)
-        self._outbox_alias = outbox_alias
+        self._outbox_aliases = outbox_aliases
 
-    def must_wait(self) -> bool:
-        """Raises `TransactionManagementError` if Django would not report the commit."""
-        others = [each for each in self._connections() if each.alias != self._outbox_alias]
+    def open_transactions(self, may_be_manual: str | None) -> list[str]:
+        """Returns their aliases. Raises `TransactionManagementError` if Django would not report a commit."""
+        others = [each for each in self._connections() if each.alias != may_be_manual]
         if manual := [each.alias for each in others if _has_manual_transaction(each)]:
             raise TransactionManagementError(
                 f"a task cannot wait for the database {manual[0]!r}, whose autocommit is off: use `atomic` instead, "
                 "or set the backend's option 'database', or 'enqueue_on_commit' to False"
             )
-        return any(map(_is_in_atomic_block, others))
+        return [each.alias for each in self._connections() if _is_in_atomic_block(each)]
 
-    def add(self, job: DeferredJob, store: Callable[[], None]) -> None:
-        waiting = _WaitingJob(job, store, self._outbox_alias)
+    def add(self, job: DeferredJob, store: Callable[[str | None], None]) -> None:
+        """`store` receives the alias of the transaction to join, or None after the last commit."""
+        waiting = _WaitingJob(job, store, self._outbox_aliases)
         for connection in filter(_is_in_atomic_block, self._connections()):
             waiting.callbacks[connection.alias] = callback = _Callback(self, waiting, connection.alias)
             connection.on_commit(callback)

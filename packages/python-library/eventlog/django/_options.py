@@ -7,20 +7,21 @@ from datetime import timedelta
 from importlib import import_module
 from typing import Any, NamedTuple, Self
 
-from django.apps import apps
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
+from django.db import connections
 from django.utils.module_loading import import_string
 
 from eventlog import Duration
+from eventlog._database.kinds import DIALECTS
+from eventlog.django._framework import task_backends
 
-_OUTBOX_APP = "eventlog.django.outbox"
 _TASK_DEFAULTS = {"tries": 20, "backoff": 1.0, "time_limit": None}
 _TASK_OPTIONS = (*_TASK_DEFAULTS, "cron", "every", "zone", "missed", "overlap")
 _HOOKS = ("around", "around_child")
 _OPTIONS = (
-    "directory", "in_memory", "keep", "imports", "tasks", "enqueue_on_commit", "database", "relay", "priorities",
-    "unknown_task_timeout", *_TASK_DEFAULTS, *_HOOKS,
+    "directory", "in_memory", "keep", "imports", "tasks", "enqueue_on_commit", "outboxes", "database", "relay",
+    "priorities", "unknown_task_timeout", *_TASK_DEFAULTS, *_HOOKS,
 )  # fmt: skip
 
 
@@ -33,7 +34,8 @@ class Options(NamedTuple):
     defaults: dict[str, Any]  # keyword arguments of Queue.task
     tasks: dict[str, dict[str, Any]]  # the same, by the path of the task
     enqueue_on_commit: bool
-    database: str | None  # the alias of the database with the outbox
+    outboxes: tuple[str, ...] | None  # the aliases of the databases whose transactions jobs join. None: all
+    database: str | None  # the alias of the database through which all jobs go
     relay: bool
     priorities: dict[str, range]  # by queue
     unknown_task_timeout: Duration | None
@@ -64,33 +66,30 @@ class Options(NamedTuple):
         imports = _names(options.get("imports", []), f"{where}['imports']")
         keep = options.get("keep")
         on_commit, database, relay = _transaction_options(options, where)
+        outboxes = _outboxes(options, where, on_commit)
         priorities = _priorities(options.get("priorities", {}), f"{where}['priorities']", queues)
         hooks = {name: options[name] for name in _HOOKS if options.get(name) is not None}
         if not all(isinstance(path, str) for path in hooks.values()):
             raise ImproperlyConfigured(f"{where} must name each hook by its dotted path, not {hooks!r}")
         return cls(
-            queues, os.fspath(directory), in_memory, keep, imports, defaults, tasks, on_commit, database, relay,
-            priorities, options.get("unknown_task_timeout"), hooks,
+            queues, os.fspath(directory), in_memory, keep, imports, defaults, tasks, on_commit, outboxes, database,
+            relay, priorities, options.get("unknown_task_timeout"), hooks,
         )  # fmt: skip
 
-    def check_environment(self, alias: str) -> None:
-        """Raises `ImproperlyConfigured` or `ImportError` if a worker could not use the directory or the imports."""
+    def check_environment(self, others: Mapping[str, Options]) -> None:
+        """Raises `ImproperlyConfigured` or `ImportError` if the directory, a database or an import cannot be used."""
         if os.path.exists(self.directory) and not os.path.isdir(self.directory):
             raise ImproperlyConfigured(f"{self.directory} is not a directory")
-        for other, params in getattr(settings, "TASKS", {}).items():
-            theirs = params.get("OPTIONS", {}).get("directory") if other != alias else None
-            if isinstance(theirs, str | os.PathLike) and os.path.realpath(theirs) == os.path.realpath(self.directory):
+        for other, theirs in others.items():
+            if os.path.realpath(theirs.directory) == os.path.realpath(self.directory):
                 raise ImproperlyConfigured(f"the backend {other!r} has the same directory; each needs its own")
-            if (
-                other != alias
-                and self.database is not None
-                and params.get("OPTIONS", {}).get("database") == self.database
-            ):
-                raise ImproperlyConfigured(f"the backend {other!r} has the same database, but an outbox has one log")
-        if self.database is not None and not apps.is_installed(_OUTBOX_APP):
-            raise ImproperlyConfigured(
-                f"'database' needs {_OUTBOX_APP!r} in INSTALLED_APPS, whose migration creates a table"
-            )
+            if shared := set(self.outbox_aliases()) & set(theirs.outbox_aliases()):
+                raise ImproperlyConfigured(
+                    f"the backend {other!r} also uses the outbox of the database {min(shared)!r}, but an outbox has "
+                    "one log: omit that database from the option 'outboxes' of one backend"
+                )
+        for alias in self.outbox_aliases():
+            check_supports_outbox(alias)
         for name in self.imports:
             import_module(name)
         self.import_hooks()
@@ -101,8 +100,14 @@ class Options(NamedTuple):
     def queue_for(self, queue_name: str, priority: int) -> str:
         return next((name for name, priorities in self.priorities.items() if priority in priorities), queue_name)
 
+    def outbox_aliases(self) -> tuple[str, ...]:
+        """Returns the databases whose transactions jobs join, outside of tests."""
+        if self.in_memory:
+            return ()
+        return tuple(filter(_is_durable, connections)) if self.outboxes is None else self.outboxes
+
     def uses_memory(self) -> bool:
-        return _is_under_test() if self.in_memory is None else self.in_memory
+        return is_under_test() if self.in_memory is None else self.in_memory
 
     def for_queue(self) -> dict[str, Any]:
         """Returns the keyword arguments of Log.queue. A task cannot have more tries or less backoff than its queue."""
@@ -124,7 +129,28 @@ class Options(NamedTuple):
         return {name: value for name, value in options.items() if scheduled or name in _TASK_DEFAULTS}
 
 
-def _is_under_test() -> bool:
+def options_by_backend() -> dict[str, Options]:
+    """Of the project's eventlog backends."""
+    found = {backend.alias: getattr(backend, "_options", None) for backend in task_backends.all()}
+    return {alias: options for alias, options in found.items() if isinstance(options, Options)}
+
+
+def check_supports_outbox(alias: str) -> None:
+    if connections[alias].vendor not in DIALECTS:
+        raise ImproperlyConfigured(
+            f"jobs cannot join the transactions of the database {alias!r}, because an outbox needs SQLite or "
+            f"PostgreSQL, not {connections[alias].display_name}. To accept that a crash directly after a commit loses "
+            "its jobs, set the backend's option 'outboxes' to a list of the other databases, or to []"
+        )
+
+
+def _is_durable(alias: str) -> bool:
+    connection: Any = connections[alias]
+    is_in_memory = connection.vendor == "sqlite" and connection.is_in_memory_db()
+    return not is_in_memory and connection.settings_dict["ENGINE"] != "django.db.backends.dummy"
+
+
+def is_under_test() -> bool:
     """Django's test runner and pytest-django call setup_test_environment, which has no public indicator."""
     return hasattr(getattr(sys.modules.get("django.test.utils"), "_TestState", None), "saved_data")
 
@@ -138,6 +164,18 @@ def _transaction_options(options: Mapping[str, Any], where: str) -> tuple[bool, 
     if not isinstance(relay := options.get("relay", True), bool) or (not relay and database is None):
         raise ImproperlyConfigured(f"{where}['relay'] must be True, or False together with 'database', not {relay!r}")
     return on_commit, database, relay
+
+
+def _outboxes(options: Mapping[str, Any], where: str, on_commit: bool) -> tuple[str, ...] | None:
+    database = options.get("database")
+    if options.get("outboxes") is None:
+        return (database,) if database is not None else None if on_commit else ()
+    aliases = _names(options["outboxes"], f"{where}['outboxes']")
+    if database is not None or (aliases and not on_commit):
+        raise ImproperlyConfigured(f"{where}['outboxes'] excludes 'database', and needs 'enqueue_on_commit'")
+    if unknown := [alias for alias in aliases if alias not in settings.DATABASES]:
+        raise ImproperlyConfigured(f"{where}['outboxes'] must list keys of DATABASES, not {unknown[0]!r}")
+    return aliases
 
 
 def _priorities(value: object, where: str, queues: tuple[str, ...]) -> dict[str, range]:

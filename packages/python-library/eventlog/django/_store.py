@@ -11,7 +11,7 @@ from functools import partial
 from typing import Any
 
 from django.core.exceptions import ImproperlyConfigured
-from django.db import DEFAULT_DB_ALIAS, connections
+from django.db import connections
 
 import eventlog
 from eventlog._api.queue import state_of
@@ -26,6 +26,7 @@ from eventlog.django._discovery import import_task
 from eventlog.django._framework import Task, TaskResult, TaskResultDoesNotExist
 from eventlog.django._on_commit import OnCommit
 from eventlog.django._options import Options
+from eventlog.django._outboxes import Outboxes
 from eventlog.django._results import read_result
 from eventlog.django._runner import Runner, Worker
 
@@ -59,11 +60,9 @@ class Store:
         )
         self._is_bursting = False
         self._unimportable: set[str] = set()
-        self._outbox: eventlog.Outbox | None = None
-        # A test's database changes are never committed, so no relay could read them.
-        self._outbox_alias = None if options.uses_memory() else options.database
+        self.outboxes = Outboxes(log, options)
         only = [] if options.database is None else [options.database]
-        self._on_commit = OnCommit(None if options.enqueue_on_commit else only, self._outbox_alias)
+        self._on_commit = OnCommit(None if options.enqueue_on_commit else only, self.outboxes.aliases)
         self._log_state.pending_jobs.append(self._on_commit.find)
 
     @staticmethod
@@ -83,18 +82,9 @@ class Store:
         """By the log's clock, which a test may have replaced."""
         return from_millis(self._log_state.native.now_millis())
 
-    def outbox(self) -> eventlog.Outbox | None:
-        """Starts the relay on first use. None unless jobs go through an outbox."""
-        if self._outbox_alias is None:
-            return None
-        with _lock():
-            if self._outbox is None:
-                self._outbox = self.log.outbox(connections[self._outbox_alias], relay=self.options.relay)
-            return self._outbox
-
     def prepare_to_read(self) -> None:
         """Makes the jobs of committed transactions visible."""
-        self.outbox()
+        self.outboxes.open_used()
         self._on_commit.flush()
 
     @contextmanager
@@ -115,14 +105,18 @@ class Store:
         on_enqueued: Callable[[str], None],
     ) -> str:
         """Returns the job's ID. Passes it to `on_enqueued` once the job is in the log or in the outbox."""
-        if self._on_commit.must_wait():
+        aliases = self._on_commit.open_transactions(may_be_manual=self.outboxes.named)
+        joinable = [alias for alias in aliases if alias in self.outboxes.aliases]
+        if len(aliases) > 1 or aliases != joinable:
             job = DeferredJob(call_of(task, tuple(args), kwargs))
+            for each in joinable:
+                self.outboxes.check_writable(each)
             self._on_commit.add(job, partial(self._store_deferred, job, on_enqueued))
             return job.key
-        if (outbox := self.outbox()) is not None:
-            id = outbox.put(connections[self._outbox_alias or DEFAULT_DB_ALIAS], task, *args, **kwargs).id
+        if (alias := next(iter(aliases), self.outboxes.named)) is not None:
+            id = self.outboxes.for_jobs(alias).put(connections[alias], task, *args, **kwargs).id
         else:
-            self.prepare_to_read()  # keeps the order of the jobs
+            self._on_commit.flush()  # keeps the order of the jobs
             id = task.put(*args, **kwargs).id
         on_enqueued(id)
         return id
@@ -163,13 +157,12 @@ class Store:
                     raise
         raise TaskResultDoesNotExist(id)
 
-    def _store_deferred(self, job: DeferredJob, on_enqueued: Callable[[str], None]) -> None:
-        if (outbox := self.outbox()) is None:
+    def _store_deferred(self, job: DeferredJob, on_enqueued: Callable[[str], None], last_open: str | None) -> None:
+        if (alias := last_open or self.outboxes.named) is None:
             job.put()
         else:
-            connection = connections[self._outbox_alias or DEFAULT_DB_ALIAS]
-            outbox.append(
-                connection, job.topic.name, job.value, key=job.key, headers=job.headers, timestamp=job.timestamp
+            self.outboxes.for_jobs(alias).append(
+                connections[alias], job.topic.name, job.value, key=job.key, headers=job.headers, timestamp=job.timestamp
             )
         on_enqueued(job.key)
 
@@ -187,8 +180,8 @@ class Store:
             logging.getLogger("eventlog").exception("cannot import the task %s", path)
 
     def _await_enqueued_jobs(self) -> None:
-        self.prepare_to_read()
-        if self._is_bursting and (outbox := self.outbox()) is not None:
+        self._on_commit.flush()
+        for outbox in self.outboxes.open_used() if self._is_bursting else ():
             outbox.catch_up(_RELAY_SECONDS)
 
     def _end_job(self, thread_ends: bool) -> None:

@@ -15,7 +15,7 @@ from eventlog.django._call_options import CallOptions
 from eventlog.django._connections import close_before_fork
 from eventlog.django._discovery import discover_tasks, import_task
 from eventlog.django._framework import BaseTaskBackend, Task, TaskResult, TaskResultStatus, task_enqueued
-from eventlog.django._options import Options
+from eventlog.django._options import Options, options_by_backend
 from eventlog.django._results import for_project, new_result, update
 from eventlog.django._store import Store
 
@@ -50,20 +50,20 @@ class EventlogBackend(BaseTaskBackend):
 
     @property
     def outbox(self) -> eventlog.Outbox:
-        """The outbox of the option 'database', for its backlog, and for events that go to the backend's log.
+        """The outbox of the default database or the option 'database', for its backlog and for your own events.
 
         Its relay runs in the workers and in the processes that enqueue jobs, on one connection with the database's
         Django settings. In PostgreSQL, the table follows `search_path`, so projects in separate schemas have their own.
         """
-        if (outbox := self._store.outbox()) is None:
-            raise ImproperlyConfigured("an outbox needs the option 'database', and a log that is not in memory")
+        if (outbox := self._store.outboxes.main()) is None:
+            raise ImproperlyConfigured("the default database has no outbox: it is not in 'outboxes', or this is a test")
         return outbox
 
     def enqueue[T](self, task: Task[..., T], args: Sequence[Any], kwargs: Mapping[str, Any]) -> TaskResult[T]:
-        """Stores the job when the caller's open transactions commit, or immediately if there are none.
+        """Adds the job to the caller's transaction, or stores it immediately if there is none.
 
-        If storing it after the commit fails, the `atomic` block raises the error. The transaction that wraps a
-        `TestCase` does not delay it.
+        With several transactions, it joins the last to commit. If that has no outbox, the job is stored afterwards, and
+        the `atomic` block raises any error. The transaction that wraps a `TestCase` does not count.
         """
         self.validate_task(task)
         result = new_result(task, args, kwargs, id="", status=TaskResultStatus.READY, enqueued_at=None)
@@ -118,7 +118,7 @@ class EventlogBackend(BaseTaskBackend):
                 raise ValueError("processes cannot share a log in memory: set the option 'in_memory' to False")
             close_before_fork()
         sharing = store.connections.sharing() if self._options.uses_memory() else nullcontext()
-        with sharing, store.bursting() if burst else nullcontext():
+        with sharing, store.outboxes.relaying(), store.bursting() if burst else nullcontext():
             store.log.run(*opened, **self._options.import_hooks() | capacity)
 
     def clear(self, *, now: datetime | None = None) -> None:
@@ -131,7 +131,8 @@ class EventlogBackend(BaseTaskBackend):
         """Validates the settings on a temporary log, so that a check does not create the directory."""
         subject = "OPTIONS"
         try:
-            self._options.check_environment(self.alias)
+            others = {alias: each for alias, each in options_by_backend().items() if alias != self.alias}
+            self._options.check_environment(others)
             with eventlog.memory() as log:
                 store = Store(self.alias, self._options, log)
                 log.queue("defaults").task(name="defaults", time_limit=self._options.defaults["time_limit"])

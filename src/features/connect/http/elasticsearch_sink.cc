@@ -10,6 +10,7 @@
 #include <set>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
@@ -105,6 +106,9 @@ int64_t VersionIn(const std::string& reason) {
   return is_number ? version : -1;
 }
 
+// Whether the record is a redriven dead letter, which arrives after newer records.
+bool IsRedriven(const Record& record) { return record.leader_epoch < 0; }
+
 class ElasticsearchTask final : public SinkTask {
  public:
   explicit ElasticsearchTask(ElasticsearchSinkOptions options)
@@ -121,6 +125,11 @@ class ElasticsearchTask final : public SinkTask {
     return errors.Check("ElasticsearchSinkOptions");
   }
 
+  void Initialize(const TaskContext& context) override {
+    context_ = context;
+    topic_ids_.clear();
+  }
+
   // Sends an empty bulk request, so that a wrong URL or password is reported before the first
   // record. Elasticsearch checks the password first, and then rejects the empty request with HTTP
   // 400, which is the expected result here.
@@ -132,16 +141,27 @@ class ElasticsearchTask final : public SinkTask {
     return std::nullopt;
   }
 
-  absl::Status Put(absl::Span<const Record> records,
-                   absl::Span<const TopicPartitionOffset> next) override {
-    for (const TopicPartitionOffset& offset : next) {
-      int64_t& end = partitions_[{offset.topic, offset.partition}].end;
-      end = std::max(end, offset.offset);
+  // The scheme is the first leader epoch whose records have long IDs. If 0.2.0 began the connector,
+  // it may have indexed any older record under a short ID.
+  std::string Naming(const std::optional<std::string>& begun) override {
+    if (!absl::SimpleAtoi(begun.value_or("-1"), &first_long_epoch_)) {
+      first_long_epoch_ = context_.leader_epoch;
     }
-    if (records.empty()) return absl::OkStatus();
+    return std::to_string(first_long_epoch_);
+  }
+
+  absl::Status Put(absl::Span<const Record> records,
+                   absl::Span<const TopicPartitionOffset> /*next*/) override {
     std::string body;
-    for (const Record& record : records) EVENTLOG_RETURN_IF_ERROR(AddDocument(record, &body));
-    for (const Record& record : records) EVENTLOG_RETURN_IF_ERROR(CheckIndex(IndexOf(record)));
+    std::vector<const Record*> sent;
+    for (const Record& record : records) {
+      EVENTLOG_ASSIGN_OR_RETURN(const bool is_outdated, IsOutdatedRedrive(record));
+      if (is_outdated) continue;
+      EVENTLOG_RETURN_IF_ERROR(AddDocument(record, &body));
+      sent.push_back(&record);
+    }
+    if (sent.empty()) return absl::OkStatus();
+    for (const Record* record : sent) EVENTLOG_RETURN_IF_ERROR(CheckIndex(IndexOf(*record)));
     EVENTLOG_ASSIGN_OR_RETURN(const internal::HttpResult result, Send(body));
     // the connector then splits the batch to find the record that is too large
     if (result.status == 413) {
@@ -150,25 +170,10 @@ class ElasticsearchTask final : public SinkTask {
     }
     const json response = json::parse(result.body, nullptr, /*allow_exceptions=*/false);
     const json& items = MemberOf(response, "items");
-    if (result.status != 200 || !items.is_array() || items.size() != records.size()) {
+    if (result.status != 200 || !items.is_array() || items.size() != sent.size()) {
       return ResponseError(result, response);
     }
-    return CheckItems(items, records);
-  }
-
-  // Fails if the index contains documents that were written from another log. The Elasticsearch
-  // version of a document is the offset of its record. The sink is idle, so it has sent all
-  // records, and a version at or above the partition's end offset cannot come from this log.
-  absl::Status Idle() override {
-    for (const auto& [partition, known] : partitions_) {
-      if (known.newest_version < known.end) continue;
-      return absl::FailedPreconditionError(
-          fmt::format("the index contains documents from another log, or from this log before it "
-                      "was restored; their versions are higher, so Elasticsearch ignores the "
-                      "records of {}-{} up to offset {}; use a separate index",
-                      partition.topic, partition.partition, known.newest_version));
-    }
-    return absl::OkStatus();
+    return CheckItems(items, sent);
   }
 
   void Wakeup() override { http_.Wakeup(); }
@@ -215,8 +220,34 @@ class ElasticsearchTask final : public SinkTask {
     return absl::OkStatus();
   }
 
+  // Versions alone do not protect a deleted document from an older value, because Elasticsearch
+  // forgets them after index.gc_deletes.
+  absl::StatusOr<bool> IsOutdatedRedrive(const Record& record) const {
+    if (!options_.by_key || !IsRedriven(record)) return false;
+    const absl::StatusOr<bool> found = context_.has_key_since(record, record.offset + 1);
+    if (ReasonOf(found.status()) != ErrorReason::kBelowLogStart) return found;
+    return context_.has_key_since(record, ActualOffset(found.status()).value_or(0));
+  }
+
+  // Elasticsearch has ignored `record`, because its document has the higher `version`. That is
+  // right if the key has a record that reaches the version, and so has written or will replace the
+  // document. Only a redriven record can be older than all that retention has left.
+  absl::Status CheckReplaced(const Record& record, int64_t version) const {
+    const absl::StatusOr<bool> found =
+        context_.has_key_since(record, std::max(version, record.offset + 1));
+    if (ReasonOf(found.status()) == ErrorReason::kBelowLogStart) return absl::OkStatus();
+    if (!found.ok() || *found) return found.status();
+    return absl::FailedPreconditionError(fmt::format(
+        "Elasticsearch ignores {}-{} offset {}, because its document in the index {} has version "
+        "{}, which no record of that key has reached. The document comes from another log, topic "
+        "or partition, or from before this log was restored or the topic was recreated. Set "
+        "`index` to a new index, or delete this one, and fill it by resetting the connector's "
+        "group to the earliest offset (eventlog group reset)",
+        record.topic, record.partition, record.offset, IndexOf(record), version));
+  }
+
   // Checks the result of each document in a bulk response.
-  absl::Status CheckItems(const json& items, absl::Span<const Record> records) {
+  absl::Status CheckItems(const json& items, const std::vector<const Record*>& records) const {
     absl::Status rejected;
     for (std::size_t i = 0; i < items.size(); ++i) {
       const json& item = items[i];
@@ -224,9 +255,10 @@ class ElasticsearchTask final : public SinkTask {
       const json& error = MemberOf(result, "error");
       const long status =
           MemberOf(result, "status").is_number() ? MemberOf(result, "status").get<long>() : 0;
-      if (status == 409) {  // the index already has this document, with the same or a newer version
-        int64_t& newest = partitions_[{records[i].topic, records[i].partition}].newest_version;
-        newest = std::max(newest, VersionIn(TextOf(MemberOf(error, "reason"))));
+      if (status == 409) {
+        if (!options_.by_key) continue;  // the index already has this record
+        const int64_t version = VersionIn(TextOf(MemberOf(error, "reason")));
+        EVENTLOG_RETURN_IF_ERROR(CheckReplaced(*records[i], version));
         continue;
       }
       const bool was_gone = status == 404 && error.is_null();
@@ -249,14 +281,16 @@ class ElasticsearchTask final : public SinkTask {
 
   // Appends the bulk request lines for `record` to `body`: the action line and, unless the action
   // deletes a document, the document line.
-  absl::Status AddDocument(const Record& record, std::string* body) const {
+  absl::Status AddDocument(const Record& record, std::string* body) {
     EVENTLOG_ASSIGN_OR_RETURN(const std::string id, IdOf(record));
     const bool is_deletion = options_.by_key && !record.value.has_value();
+    // An equal version of a key may come from another log, so the record replaces it.
+    const char* const version_type = options_.by_key ? "external_gte" : "external";
     json action;
     action[is_deletion ? "delete" : "index"] = {{"_index", IndexOf(record)},
                                                 {"_id", id},
                                                 {"version", record.offset},
-                                                {"version_type", "external"}};
+                                                {"version_type", version_type}};
     absl::StrAppend(body, action.dump(), "\n");
     if (is_deletion) return absl::OkStatus();
     if (!record.value.has_value())
@@ -270,13 +304,20 @@ class ElasticsearchTask final : public SinkTask {
     return absl::OkStatus();
   }
 
-  // Returns the document ID. Without by_key it includes the timestamp, to distinguish records that
-  // get the same offset after the log is restored or the topic is recreated.
-  absl::StatusOr<std::string> IdOf(const Record& record) const {
-    if (!options_.by_key) {
-      return fmt::format("{}-{}-{}-{}", record.topic, record.partition, record.offset,
-                         absl::ToUnixMillis(record.timestamp));
-    }
+  // The topic ID distinguishes logs and recreated topics. The leader epoch distinguishes records
+  // that get the same offset after a restore or a power loss.
+  std::string UniqueIdOf(const Record& record) {
+    std::string id = fmt::format("{}-{}-{}-{}", record.topic, record.partition, record.offset,
+                                 absl::ToUnixMillis(record.timestamp));
+    if (record.leader_epoch < first_long_epoch_) return id;
+    std::string& topic_id = topic_ids_[record.topic];
+    if (topic_id.empty()) topic_id = context_.topic_id(record.topic);
+    if (topic_id.empty()) topic_id = context_.lineage;  // a transform has renamed the topic
+    return fmt::format("{}-{}-{}", id, topic_id, std::max(record.leader_epoch, 0));
+  }
+
+  absl::StatusOr<std::string> IdOf(const Record& record) {
+    if (!options_.by_key) return UniqueIdOf(record);
     const std::string id = record.key.value_or("");
     if (!id.empty() && id.size() <= kMaxIdBytes && text::IsUtf8(id)) return id;
     return absl::InvalidArgumentError(
@@ -293,16 +334,12 @@ class ElasticsearchTask final : public SinkTask {
     return headers;
   }
 
-  // What the sink has sent to Elasticsearch from one partition of the log.
-  struct Partition {
-    int64_t end = 0;              // offset after the last record passed to Put
-    int64_t newest_version = -1;  // highest document version reported in a version conflict
-  };
-
   const ElasticsearchSinkOptions options_;
   const std::string url_;
   internal::HttpClient http_;
-  std::map<TopicPartition, Partition> partitions_;
+  TaskContext context_;
+  int32_t first_long_epoch_ = -1;
+  std::map<std::string, std::string> topic_ids_;
   std::set<std::string> checked_;  // indexes that passed CheckIndex
 };
 

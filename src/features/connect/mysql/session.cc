@@ -1,5 +1,6 @@
 #include "connect/mysql/session.h"
 
+#include <arpa/inet.h>
 #include <errmsg.h>
 #include <mysqld_error.h>
 
@@ -22,7 +23,7 @@ namespace {
 constexpr unsigned kConnectSeconds = 5;
 constexpr unsigned kIoTimeoutSeconds = 60;
 
-enum class Security { kPlaintext, kTlsAsByDefault, kVerifiedTls };
+enum class Security { kPlaintext, kUnverifiedTls, kVerifiedTls };
 
 Session NewSession() {
   static std::once_flag once;
@@ -43,16 +44,22 @@ void SetOptions(MYSQL* session, const TlsOptions& tls, Security security) {
   mysql_options(session, MYSQL_OPT_READ_TIMEOUT, &kIoTimeoutSeconds);
   mysql_options(session, MYSQL_OPT_WRITE_TIMEOUT, &kIoTimeoutSeconds);
   mysql_options(session, MYSQL_SET_CHARSET_NAME, "utf8mb4");
-  const my_bool* const uses_tls = security == Security::kPlaintext ? &kNo : &kYes;
-  mysql_options(session, MYSQL_OPT_SSL_ENFORCE, uses_tls);
-  // Since libmariadb 3.4, verification is the default, and implies TLS.
-  if (security != Security::kTlsAsByDefault) {
-    mysql_options(session, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, uses_tls);
-  }
+  mysql_options(session, MYSQL_OPT_SSL_ENFORCE, security == Security::kPlaintext ? &kNo : &kYes);
+  // The default differs between libmariadb 3.3 and 3.4. Without a CA, both use the system's.
+  mysql_options(session, MYSQL_OPT_SSL_VERIFY_SERVER_CERT,
+                security == Security::kVerifiedTls ? &kYes : &kNo);
   if (tls.ca_file.empty()) return;
   mysql_options(session, MYSQL_OPT_SSL_CA, tls.ca_file.c_str());
   mysql_options(session, MYSQL_OPT_SSL_CERT, OrNull(tls.certificate_file));
   mysql_options(session, MYSQL_OPT_SSL_KEY, OrNull(tls.private_key_file));
+}
+
+// Any other host name may resolve to another machine.
+bool IsLoopback(const std::string& host) {
+  in6_addr address = {};
+  if (inet_pton(AF_INET, host.c_str(), &address) == 1) return address.s6_addr[0] == 127;
+  if (inet_pton(AF_INET6, host.c_str(), &address) == 1) return IN6_IS_ADDR_LOOPBACK(&address);
+  return host == "localhost";
 }
 
 // The session has an error if that fails.
@@ -76,26 +83,26 @@ absl::StatusOr<Session> Connect(const MysqlSourceOptions& options) {
     EVENTLOG_ASSIGN_OR_RETURN(password, internal::ReadSecret(options.password_file));
   }
   const bool is_socket = options.host.starts_with('/');
-  const bool needs_tls = !options.tls.ca_file.empty();
-  const bool tries_tls = needs_tls || !(is_socket || options.insecure_plaintext);
+  const bool has_ca = !options.tls.ca_file.empty();
+  const bool tries_tls = has_ca || !(is_socket || options.insecure_plaintext);
   // Only verification makes libmariadb 3.3 stop if the server offers no TLS. Otherwise it would
   // believe that the connection is encrypted, and send MySQL the password itself.
   Session session =
       TryToConnect(options, password, tries_tls ? Security::kVerifiedTls : Security::kPlaintext);
-  const auto has_tls_failed = [&] {
-    return !needs_tls && mysql_errno(session.get()) == CR_SSL_CONNECTION_ERROR;
-  };
-  if (has_tls_failed()) {
+  const auto has_tls_failed = [&] { return mysql_errno(session.get()) == CR_SSL_CONNECTION_ERROR; };
+  if (has_tls_failed() && !has_ca && IsLoopback(options.host)) {
     const bool is_offered = (session->server_capabilities & CLIENT_SSL) != 0;
     session = TryToConnect(options, password,
-                           is_offered ? Security::kTlsAsByDefault : Security::kPlaintext);
+                           is_offered ? Security::kUnverifiedTls : Security::kPlaintext);
   }
   if (mysql_errno(session.get()) != 0) {
-    return internal::Annotate(
-        ErrorOf(session.get()),
-        is_socket ? options.host
-                  : fmt::format("{}:{}{}", options.host, options.port,
-                                has_tls_failed() ? " (set tls_ca, or insecure_plaintext)" : ""));
+    constexpr std::string_view kRemedy =
+        " (the server must offer TLS with a trusted certificate for this host: set tls_ca to its "
+        "authority, or set insecure_plaintext to connect without TLS)";
+    return internal::Annotate(ErrorOf(session.get()),
+                              is_socket ? options.host
+                                        : fmt::format("{}:{}{}", options.host, options.port,
+                                                      has_tls_failed() ? kRemedy : ""));
   }
   // A global sql_mode could pad CHAR values, and these defaults could truncate a snapshot.
   EVENTLOG_RETURN_IF_ERROR(

@@ -70,17 +70,24 @@ std::string_view ValidateConnection(const std::string& connection) {
 
 // --- connecting
 
-Session::Connection Session::Open(const std::string& connection, const PGconn* same_server) {
+Session::Connection Session::Open(const std::string& connection, const PGconn* same_server) const {
   // libpq expands the user's connection string at `dbname`. The parameters listed before `dbname`
   // are therefore defaults, and those listed after it override the connection string, unless they
   // are null.
   const std::pair<const char*, const char*> parameters[] = {
-      {"connect_timeout", "5"},       {"keepalives_idle", "10"},
-      {"keepalives_interval", "5"},   {"keepalives_count", "4"},
-      {"tcp_user_timeout", "30000"},  {"fallback_application_name", "eventlog"},
-      {"dbname", connection.c_str()}, {"client_encoding", "UTF8"},
-      {"host", PQhost(same_server)},  {"hostaddr", PQhostaddr(same_server)},
-      {"port", PQport(same_server)},  {nullptr, nullptr}};
+      {"connect_timeout", needs_primary_ ? "2" : "5"},
+      {"target_session_attrs", needs_primary_ ? "read-write" : nullptr},
+      {"keepalives_idle", "10"},
+      {"keepalives_interval", "5"},
+      {"keepalives_count", "4"},
+      {"tcp_user_timeout", "30000"},
+      {"fallback_application_name", "eventlog"},
+      {"dbname", connection.c_str()},
+      {"client_encoding", "UTF8"},
+      {"host", PQhost(same_server)},
+      {"hostaddr", PQhostaddr(same_server)},
+      {"port", PQport(same_server)},
+      {nullptr, nullptr}};
   std::vector<const char*> names;
   std::vector<const char*> values;
   for (const auto& [name, value] : parameters) {
@@ -118,6 +125,12 @@ absl::Status Session::ConnectPoolable(const std::string& connection) {
     EVENTLOG_RETURN_IF_ERROR(Query(kEndTransaction, {abandoned_.back()}));
   }
   return absl::OkStatus();
+}
+
+absl::Status Session::ConnectToPrimary(const std::string& connection, absl::Duration timeout) {
+  needs_primary_ = true;
+  longest_wait_ = timeout;
+  return ConnectPoolable(connection);
 }
 
 absl::Status Session::Connect(const std::string& connection) {

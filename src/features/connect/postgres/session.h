@@ -36,6 +36,8 @@ class Session {
   absl::Status Connect(const std::string& connection);
   // Connects without changing any state of the server session, so it works through any pooler.
   absl::Status ConnectPoolable(const std::string& connection);
+  // Like ConnectPoolable, but skips standbys, and each later wait ends the session after `timeout`.
+  absl::Status ConnectToPrimary(const std::string& connection, absl::Duration timeout);
   // Whether a pooler is between this connection and the server. It may drop notifications.
   bool has_pooler() const { return has_pooler_; }
   void Close();
@@ -64,7 +66,7 @@ class Session {
   using Connection = std::unique_ptr<PGconn, Finish>;
 
   // Connects to the server of `same_server`, if that is set.
-  static Connection Open(const std::string& connection, const PGconn* same_server = nullptr);
+  Connection Open(const std::string& connection, const PGconn* same_server = nullptr) const;
   // Opens a second connection, whose statements time out.
   void OpenProbe(const Session& first);
   absl::Status CheckNotShared();
@@ -85,6 +87,7 @@ class Session {
   // The tags of dead connections, whose transactions the next connection ends.
   std::vector<std::string> abandoned_;
   bool has_pooler_ = false;
+  bool needs_primary_ = false;
   int missed_probes_ = 0;  // consecutive probes that have not found the current statement
   // Why the session has ended. OK while it is connected.
   absl::Status ended_ = absl::UnavailableError("not connected to PostgreSQL");

@@ -115,8 +115,8 @@ absl::Status OutboxReader::Check(const OutboxPosition& position, bool may_be_del
           path_, position.id,
           was_deleted
               ? "that row was deleted: the log was restored from a backup, or the table was emptied"
-              : "the database is older: it was restored from a backup, or lost its last "
-                "transactions",
+              : "the database is older: it was recreated or restored from a backup, or lost its "
+                "last transactions",
           group_));
 }
 

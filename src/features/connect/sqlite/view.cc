@@ -17,6 +17,9 @@ constexpr char kCheckpointsTable[] = "eventlog_checkpoints";
 // A claim with this name, and no owner, records StoredView::is_new for the other views.
 constexpr const char* kNewDatabaseMark = kCheckpointsTable;
 
+// The truncation of the WAL blocks writers while it waits for readers.
+constexpr int kMaxPurgeWaitMs = 100;
+
 constexpr char kApplicationTables[] = R"(
 SELECT name FROM sqlite_master
 WHERE type = 'table' AND name NOT GLOB 'sqlite_*' AND name NOT GLOB 'eventlog_*')";
@@ -85,6 +88,20 @@ class View final : public ViewDatabase {
     return Execute(connection_, "ROLLBACK TO eventlog_event");
   }
 
+  absl::Status Purge() override {
+    EVENTLOG_ASSIGN_OR_RETURN(const bool has_wal, HasWal());
+    if (!has_wal) return absl::OkStatus();
+    EVENTLOG_ASSIGN_OR_RETURN(const int usual_ms, BusyTimeoutMs());  // 0 with a custom handler
+    if (usual_ms > kMaxPurgeWaitMs) sqlite3_busy_timeout(connection_, kMaxPurgeWaitMs);
+    const int result = sqlite3_wal_checkpoint_v2(connection_, nullptr, SQLITE_CHECKPOINT_TRUNCATE,
+                                                 nullptr, nullptr);
+    absl::Status status = result == SQLITE_OK ? absl::OkStatus() : ErrorOf(connection_);
+    if (usual_ms > kMaxPurgeWaitMs) sqlite3_busy_timeout(connection_, usual_ms);
+    if (result != SQLITE_BUSY) return status;
+    return absl::UnavailableError(
+        "cannot remove the erased rows from the WAL until another connection ends its transaction");
+  }
+
   absl::Status Drop(std::string_view name) override {
     EVENTLOG_RETURN_IF_ERROR(Begin(name));
     absl::Status status = Delete(std::string(name));
@@ -95,6 +112,7 @@ class View final : public ViewDatabase {
  private:
   absl::StatusOr<int64_t> Load(std::string_view name) {
     AllowCommits(false);
+    EVENTLOG_RETURN_IF_ERROR(ZeroDeletedRows());
     EVENTLOG_ASSIGN_OR_RETURN(const bool has_table, schema_.HasTable(kCheckpointsTable));
     lacks_table_ = !has_table;
     if (lacks_table_) {
@@ -109,6 +127,28 @@ class View final : public ViewDatabase {
     select.BindText(0, name);
     EVENTLOG_ASSIGN_OR_RETURN(has_checkpoint_, select.Step());
     return has_checkpoint_ ? select.Integer(0) : -1;
+  }
+
+  absl::Status ZeroDeletedRows() {
+    if (zeroes_deleted_rows_) return absl::OkStatus();
+    EVENTLOG_RETURN_IF_ERROR(Execute(connection_, "PRAGMA secure_delete = ON"));
+    EVENTLOG_ASSIGN_OR_RETURN(const bool has_wal, HasWal());
+    // A rollback journal may otherwise keep old pages.
+    if (!has_wal) EVENTLOG_RETURN_IF_ERROR(Execute(connection_, "PRAGMA journal_size_limit = 0"));
+    zeroes_deleted_rows_ = true;
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<bool> HasWal() {
+    EVENTLOG_ASSIGN_OR_RETURN(const auto rows, schema_.Run("PRAGMA journal_mode", {}));
+    return !rows.empty() && rows[0][0] == "wal";
+  }
+
+  absl::StatusOr<int> BusyTimeoutMs() {
+    EVENTLOG_ASSIGN_OR_RETURN(Statement pragma,
+                              Statement::Prepare(connection_, "PRAGMA busy_timeout"));
+    EVENTLOG_RETURN_IF_ERROR(pragma.Step());
+    return static_cast<int>(pragma.Integer(0));
   }
 
   absl::StatusOr<std::optional<ViewClaim>> Select(std::string_view name) {
@@ -159,6 +199,7 @@ class View final : public ViewDatabase {
 
   sqlite3* const connection_;
   Schema schema_;
+  bool zeroes_deleted_rows_ = false;
   // About the open transaction.
   bool lacks_table_ = false;
   bool has_checkpoint_ = false;

@@ -10,7 +10,6 @@
 #include "engine/call.h"
 #include "engine/offsets/group_offsets.h"
 #include "fmt/format.h"
-#include "kafka/request/follower.h"
 #include "kafka/security/sasl.h"
 
 namespace eventlog::inline v1::kafka {
@@ -69,8 +68,8 @@ void Authorize(bool is_asked, Group* group) {
 
 // Maps a commit error to a code that Kafka's coordinators return. Java consumers throw a fatal
 // exception on any other code.
-ErrorCode CodeOfCommit(const absl::Status& status, internal::Engine* engine) {
-  const ErrorCode code = CodeOfChange(status, engine);
+ErrorCode CodeOfCommit(const absl::Status& status) {
+  const ErrorCode code = CodeOf(status);
   switch (code) {
     case ErrorCode::kNonEmptyGroup:
       return ErrorCode::kUnknownMemberId;
@@ -291,8 +290,7 @@ OffsetCommitResponse Groups::Commit(const OffsetCommitRequest& request, ErrorCod
     };
     return transactions_->Override(TransactionCoordinator::Fate::kSuperseded, is_committed, [&] {
       return CodeOfCommit(is_member ? engine_->groups()->CommitAsMember(commits)
-                                    : engine_->groups()->Alter(commits.group, commits.offsets),
-                          engine_);
+                                    : engine_->groups()->Alter(commits.group, commits.offsets));
     });
   });
 }

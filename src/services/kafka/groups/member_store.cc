@@ -18,8 +18,7 @@ using internal::kMembersNote;
 MemberStore::MemberStore(internal::Engine* engine, net::Loop* loop, Encode encode)
     : engine_(engine),
       loop_(loop),
-      is_enabled_(!engine->options().memory && engine->role().get() != internal::Role::kReader &&
-                  engine->storage().kind() != internal::LogKind::kReplicated),
+      is_enabled_(!engine->options().memory && engine->role().get() != internal::Role::kReader),
       encode_(std::move(encode)) {}
 
 std::map<std::string, MemberNotes> MemberStore::Load() const {

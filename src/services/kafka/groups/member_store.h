@@ -1,6 +1,6 @@
 // Stores the members of groups, so that they keep their partitions and positions when the server
-// restarts. Otherwise a client would return to its committed offsets while its transaction is still
-// open, and write those records twice.
+// restarts or another replica takes over. Otherwise a client would return to its committed offsets
+// while its transaction is still open, and write those records twice.
 #pragma once
 
 #include <map>
@@ -17,7 +17,7 @@
 namespace eventlog::inline v1::kafka {
 
 // Use only on the event loop thread. Does nothing for a memory log, which ends with its server, or
-// for a read-only log or a replica, which have no transactions.
+// for a read-only log.
 class MemberStore {
  public:
   using Encode = absl::AnyInvocable<MemberNotes(const std::string& group)>;

@@ -16,7 +16,6 @@
 #include "eventlog/status_macros.h"
 #include "format/record.h"
 #include "kafka/protocol/batch.h"
-#include "kafka/request/follower.h"
 
 namespace eventlog::inline v1::kafka {
 namespace {
@@ -199,7 +198,7 @@ std::vector<ErrorCode> ShareRecords::Settle(const std::vector<Settled>& partitio
           engine_->queues(), {partition.of.topic, partition.of.queue, offset, partition.holder},
           DeadLetterTopicFor(partition.of.queue->key.group), {"rejected by a client"});
     }
-    codes[i] = CodeOfChange(status, engine_);
+    codes[i] = CodeOf(status);
   }
   return codes;
 }
@@ -438,7 +437,7 @@ ShareRecords::Taken ShareRecords::TakeFrom(const Source& source, internal::Share
   if (status.ok()) status = from.topic->CheckNotDeleted();
   if (status.ok()) status = engine_->role().CheckWritable();  // even if no record is available
   if (!status.ok()) {
-    taken.error_code = CodeOfChange(status, engine_);
+    taken.error_code = CodeOf(status);
     return taken;
   }
   const internal::ShareRetries retries = {.backoff_ms = kBackoffAfterErrorMs,
@@ -449,7 +448,7 @@ ShareRecords::Taken ShareRecords::TakeFrom(const Source& source, internal::Share
   const auto records =
       internal::ShareAcquirer(engine_, from, retries, dead_letter_topic, engine_->log_time().Now())
           .Take({holder}, source.max_records, &batches, room);
-  taken.error_code = CodeOfChange(records.status(), engine_);
+  taken.error_code = CodeOf(records.status());
   if (!records.ok() || records->empty()) return taken;
   for (const ShareRange& record : *records) taken.locks.Lock(record.begin, lock_end);
   taken.acquired = AcquiredOf(*records);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <limits>
 
-#include "kafka/request/follower.h"
 #include "kafka/security/sasl.h"
 #include "kafka/topics/known_configs.h"
 
@@ -324,7 +323,7 @@ void ShareSessions::OpenTopics(const std::shared_ptr<Waiting>& fetch) {
           auto& answer = failed.topics.emplace_back();
           answer.topic_id = topic.topic_id;
           for (const auto& partition : topic.partitions) {
-            answer.partitions.push_back({partition.index, CodeOfChange(status, engine_)});
+            answer.partitions.push_back({partition.index, CodeOf(status)});
           }
         }
         fetch->exchange.Answer(std::move(failed));

@@ -59,11 +59,6 @@ const char* ValidateHeader(const WireHeader& header) {
   return nullptr;
 }
 
-std::string_view BodyOf(const internal::StoredBatch& batch) {
-  if (!batch.stored.empty()) return batch.stored.substr(internal::kBatchHeaderBytes);
-  return batch.compressed.empty() ? batch.records : batch.compressed;
-}
-
 ErrorCode Refuse(ErrorCode code, const char* text, std::string* why) {
   *why = text;
   return code;
@@ -218,12 +213,17 @@ absl::Status KeepOwnRecords(const std::string* group, internal::StoredBatch* bat
 }
 
 std::size_t BatchBytes(const internal::StoredBatch& batch) {
-  return kHeaderEnd + BodyOf(batch).size();
+  return kHeaderEnd + BatchBody(batch).size();
 }
 
-char* StoreBatch(const internal::StoredBatch& batch, char* to) {
+std::string_view BatchBody(const internal::StoredBatch& batch) {
+  if (!batch.stored.empty()) return batch.stored.substr(internal::kBatchHeaderBytes);
+  return batch.compressed.empty() ? batch.records : batch.compressed;
+}
+
+char* StoreWireHeader(const internal::StoredBatch& batch, char* to) {
   const internal::BatchHeader& stored = batch.header;
-  const std::string_view body = BodyOf(batch);
+  const std::string_view body = BatchBody(batch);
   WireHeader header = {
       .base_offset = stored.base_offset,
       .length = static_cast<int32_t>(kHeaderEnd - kLengthEnd + body.size()),
@@ -244,7 +244,12 @@ char* StoreBatch(const internal::StoredBatch& batch, char* to) {
   if (stored.kafka_crc == 0) {
     SetNumber(17, Crc32c(body, Crc32c(std::string_view(head).substr(kCrcEnd))), &head);
   }
-  return std::copy(body.begin(), body.end(), std::copy(head.begin(), head.end(), to));
+  return std::copy(head.begin(), head.end(), to);
+}
+
+char* StoreBatch(const internal::StoredBatch& batch, char* to) {
+  const std::string_view body = BatchBody(batch);
+  return std::copy(body.begin(), body.end(), StoreWireHeader(batch, to));
 }
 
 void AppendBatch(const internal::StoredBatch& batch, std::string* to) {

@@ -51,7 +51,10 @@ absl::Status KeepOwnRecords(const std::string* group, internal::StoredBatch* bat
 
 // Returns the size of a stored batch in Kafka's wire format.
 std::size_t BatchBytes(const internal::StoredBatch& batch);
-// Writes the batch to `to` in Kafka's wire format, and returns the end of the written bytes.
+// Returns the bytes that follow the header in Kafka's wire format.
+std::string_view BatchBody(const internal::StoredBatch& batch);
+// These write to `to` in Kafka's wire format, and return the end of the written bytes.
+char* StoreWireHeader(const internal::StoredBatch& batch, char* to);
 char* StoreBatch(const internal::StoredBatch& batch, char* to);
 void AppendBatch(const internal::StoredBatch& batch, std::string* to);
 

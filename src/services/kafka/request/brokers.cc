@@ -40,6 +40,10 @@ std::vector<std::string> KeysOf(const OrderedJson& request, const Api& api) {
 
 }  // namespace
 
+bool IsForLeader(int16_t api_key) {
+  return std::ranges::find(kForLeaders, api_key) != std::end(kForLeaders);
+}
+
 absl::Status Brokers::AddListener(const std::string& advertised) {
   Listener& listener = listeners_.emplace_back();
   if (advertised.empty()) return absl::OkStatus();
@@ -47,26 +51,21 @@ absl::Status Brokers::AddListener(const std::string& advertised) {
   return absl::OkStatus();
 }
 
-std::optional<std::size_t> Brokers::Find(const std::string& id) const {
-  for (int32_t i = 0; i < count(); ++i) {
-    if (id == std::to_string(kFirst + i)) return static_cast<std::size_t>(i);
-  }
-  return std::nullopt;
-}
-
-std::vector<Broker> Brokers::SeenBy(const net::Peer& peer) const {
+Cluster Brokers::Describe(const net::Peer& peer) const {
+  if (replicas_ != nullptr) return ClusterOf(replicas_->Describe(), peer);
+  if (listeners_.empty()) return {};
   const Listener& listener = listeners_[peer.listener];
-  std::vector<Broker> brokers;
+  Cluster cluster = {.self = ReachedBy(peer), .controller = kFirst, .replicas = {kFirst}};
   for (const uint16_t port : listener.ports) {
-    const auto number = static_cast<int32_t>(brokers.size());
+    const auto number = static_cast<int32_t>(cluster.brokers.size());
     if (listener.advertised.has_value()) {
-      brokers.push_back(
+      cluster.brokers.push_back(
           {kFirst + number, listener.advertised->host, listener.advertised->port + number, {}});
     } else {
-      brokers.push_back({kFirst + number, peer.local_host, port, {}});
+      cluster.brokers.push_back({kFirst + number, peer.local_host, port, {}});
     }
   }
-  return brokers;
+  return cluster;
 }
 
 int32_t Brokers::ReachedBy(const net::Peer& peer) const {
@@ -82,22 +81,21 @@ int32_t Brokers::LeaderOf(const std::string& topic, int32_t partition) const {
   return kFirst + partition % count();
 }
 
-Broker Brokers::CoordinatorOf(const std::string& key, const net::Peer& peer) const {
+int32_t Brokers::CoordinatorOf(const std::string& key) const {
   internal::MutexLock lock(&mutex_);
   const auto moved = coordinators_.find(key);
-  const int32_t id = moved == coordinators_.end() ? kFirst : moved->second;
-  return SeenBy(peer)[static_cast<std::size_t>(id - kFirst)];
+  return moved == coordinators_.end() ? kFirst : moved->second;
 }
 
 void Brokers::KeepLocal(const net::Peer& peer, ListGroupsResponse* listed) const {
   std::erase_if(listed->groups, [&](const auto& group) {
-    return CoordinatorOf(group.group_id, peer).node_id != ReachedBy(peer);
+    return CoordinatorOf(group.group_id) != ReachedBy(peer);
   });
 }
 
 void Brokers::KeepLocal(const net::Peer& peer, ListTransactionsResponse* listed) const {
   std::erase_if(listed->transactions, [&](const auto& transaction) {
-    return CoordinatorOf(transaction.transactional_id, peer).node_id != ReachedBy(peer);
+    return CoordinatorOf(transaction.transactional_id) != ReachedBy(peer);
   });
 }
 
@@ -141,9 +139,7 @@ void Brokers::Reset() {
 
 ErrorCode Brokers::Redirect(const Exchange& exchange, TopicFinder* topics) const {
   if (count() == 1) return ErrorCode::kNone;
-  const bool is_for_leader = std::find(std::begin(kForLeaders), std::end(kForLeaders),
-                                       exchange.api().key) != std::end(kForLeaders);
-  if (is_for_leader) {
+  if (IsForLeader(exchange.api().key)) {
     return LeadsAll(exchange, topics) ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
   }
   return CoordinatesAll(exchange) ? ErrorCode::kNone : ErrorCode::kNotCoordinator;
@@ -173,9 +169,8 @@ bool Brokers::CoordinatesAll(const Exchange& exchange) const {
   if (!request.has_value()) return true;
   const std::vector<std::string> keys = KeysOf(*request, exchange.api());
   const int32_t reached = ReachedBy(exchange.peer());
-  return std::all_of(keys.begin(), keys.end(), [&](const std::string& key) {
-    return CoordinatorOf(key, exchange.peer()).node_id == reached;
-  });
+  return std::all_of(keys.begin(), keys.end(),
+                     [&](const std::string& key) { return CoordinatorOf(key) == reached; });
 }
 
 }  // namespace eventlog::inline v1::kafka

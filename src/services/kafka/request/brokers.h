@@ -1,7 +1,7 @@
-// The brokers that clients see. A server is one broker. A test can have several, all backed by the
-// same log. Initially, broker 1 leads partition 0 of each topic, broker 2 leads partition 1, and so
-// on, and broker 1 coordinates all groups and transactions. A test can move these roles to other
-// brokers.
+// The brokers that clients see. A server is one broker, and lists those of its log's other
+// replicas. A test can have several, all backed by the same log. Initially, broker 1 leads
+// partition 0 of each topic, broker 2 leads partition 1, and so on, and broker 1 coordinates all
+// groups and transactions. A test can move these roles to other brokers.
 #pragma once
 
 #include <cstdint>
@@ -13,20 +13,28 @@
 
 #include "absl/status/status.h"
 #include "base/mutex.h"
+#include "engine/replicas/replicas.h"
 #include "kafka/protocol/cluster_messages.h"
 #include "kafka/protocol/group_messages.h"
 #include "kafka/protocol/placement_messages.h"
 #include "kafka/protocol/transaction_messages.h"
+#include "kafka/request/cluster.h"
 #include "kafka/request/exchange.h"
 #include "kafka/request/topic_finder.h"
 #include "net/address.h"
 
 namespace eventlog::inline v1::kafka {
 
+// Whether requests with this key must reach the leader of their partitions.
+bool IsForLeader(int16_t api_key);
+
 // Thread-safe, except for Add.
 class Brokers {
  public:
   static constexpr int32_t kFirst = 1;
+
+  // `replicas` is null unless the log is replicated.
+  explicit Brokers(const internal::Replicas* replicas = nullptr) : replicas_(replicas) {}
 
   // Adds a listener, which has one address per broker. Metadata tells the listener's clients that
   // the first broker is at `advertised`, and the others are at the following ports. If `advertised`
@@ -36,6 +44,11 @@ class Brokers {
   absl::Status AddListener(const std::string& advertised);
   // Adds a broker with this port to a listener (0 is the first). Call it before the first request.
   void Add(std::size_t listener, uint16_t port) { listeners_[listener].ports.push_back(port); }
+  // Returns the address of a listener's first broker, which has `host` unless one is advertised.
+  net::Address AddressOf(std::size_t listener, const std::string& host) const {
+    const Listener& own = listeners_[listener];
+    return own.advertised.value_or(net::Address{host, own.ports.front()});
+  }
   // Returns the hosts of the listeners that advertise a fixed address.
   std::vector<std::string> advertised_hosts() const {
     std::vector<std::string> hosts;
@@ -46,15 +59,15 @@ class Brokers {
   }
 
   int32_t count() const { return static_cast<int32_t>(listeners_.front().ports.size()); }
-  // Returns the index of the broker with this id, or nullopt.
-  std::optional<std::size_t> Find(const std::string& id) const;
   // Returns the brokers, with the addresses that are advertised to this client.
-  std::vector<Broker> SeenBy(const net::Peer& peer) const;
+  Cluster Describe(const net::Peer& peer) const;
+
+  // --- The remaining methods know only the brokers of this server.
   // Returns the id of the broker that the client is connected to.
   int32_t ReachedBy(const net::Peer& peer) const;
   int32_t LeaderOf(const std::string& topic, int32_t partition) const;
-  // Returns the coordinator for `key`, which is a group id or a transactional id.
-  Broker CoordinatorOf(const std::string& key, const net::Peer& peer) const;
+  // `key` is a group id or a transactional id.
+  int32_t CoordinatorOf(const std::string& key) const;
 
   // Removes from the response all groups, transactions or partitions whose coordinator or leader is
   // not the broker that the client is connected to.
@@ -81,6 +94,7 @@ class Brokers {
     std::vector<uint16_t> ports = {};  // one port for each broker
   };
 
+  const internal::Replicas* const replicas_;
   std::vector<Listener> listeners_;
   mutable internal::Mutex mutex_;
   // only partitions whose leader a test has moved

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "engine/engine.h"
 #include "eventlog/kafka_server.h"
@@ -25,6 +26,10 @@ inline bool MustLogIn(const KafkaSecurityOptions& options) {
 // The authentication state of one connection.
 class Login final : public net::Session {
  public:
+  Login() = default;
+  // For a user who has logged in to another replica.
+  explicit Login(std::string user) : trust_(Trust::kTrusted), user_(std::move(user)) {}
+
   Trust trust() const override { return trust_; }
   // The authenticated user.
   const std::string& user() const { return user_; }

@@ -6,7 +6,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "engine/topics/topic_manager.h"
-#include "kafka/request/follower.h"
 #include "kafka/topics/known_configs.h"
 
 namespace eventlog::inline v1::kafka {
@@ -102,6 +101,13 @@ bool HasDuplicateNames(const std::vector<ConfigChange>& changes) {
   return false;
 }
 
+std::optional<Broker> FindBroker(const Cluster& cluster, const std::string& id) {
+  for (const Broker& broker : cluster.brokers) {
+    if (std::to_string(broker.node_id) == id) return broker;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 Entries DescribeTopicConfigs(std::string_view name, const internal::TopicConfig& config) {
@@ -115,7 +121,7 @@ Configs::Outcome Configs::Values(const Resource& resource, ConfigValues* values)
     return {found.error_code, ""};
   }
   const bool is_present = resource.type != ResourceType::kBroker || resource.name == kAllBrokers ||
-                          brokers_->Find(resource.name).has_value();
+                          FindBroker(brokers_->Describe({}), resource.name).has_value();
   if (KnownConfigs(resource.type).empty() || !is_present) {
     return Refuse(ErrorCode::kInvalidRequest,
                   "unknown broker id or unsupported config resource type");
@@ -141,9 +147,14 @@ DescribeConfigsResponse Configs::Describe(const DescribeConfigsRequest& request,
       continue;
     }
     if (wanted.type == ResourceType::kBroker && wanted.name != kAllBrokers) {
-      const Broker broker = brokers_->SeenBy(peer).at(*brokers_->Find(wanted.name));
+      const Broker broker = FindBroker(brokers_->Describe(peer), wanted.name).value_or(Broker());
       values["broker.id"] = values["node.id"] = wanted.name;
       values["num.partitions"] = std::to_string(num_partitions_);
+      if (const internal::Replicas* const replicas = engine_->replicator().replicas()) {
+        const ReplicaSetDescription set = replicas->Describe();
+        values["default.replication.factor"] = std::to_string(set.replicas.size());
+        values["min.insync.replicas"] = std::to_string(set.min_in_sync);
+      }
       if (!auto_creates_) values["auto.create.topics.enable"] = "false";
       values["advertised.listeners"] =
           "CLIENTS://" + net::Address{broker.host, static_cast<uint16_t>(broker.port)}.ToString();
@@ -274,8 +285,7 @@ Configs::Outcome Configs::ApplyToTopic(const std::string& topic, const std::vect
                                 configs, &options));
   if (status.ok() && !validate_only) status = engine_->topic_manager()->AlterTopic(topic, options);
   const bool is_invalid = absl::IsInvalidArgument(status);
-  return {is_invalid ? ErrorCode::kInvalidConfig : CodeOfChange(status, engine_),
-          std::string(status.message())};
+  return {is_invalid ? ErrorCode::kInvalidConfig : CodeOf(status), std::string(status.message())};
 }
 
 ListConfigResourcesResponse Configs::List(const ListConfigResourcesRequest& request,
@@ -293,9 +303,9 @@ ListConfigResourcesResponse Configs::List(const ListConfigResourcesRequest& requ
     }
   }
   if (is_wanted(ResourceType::kBroker)) {
-    for (int32_t i = 0; i < brokers_->count(); ++i) {
-      response.config_resources.push_back(
-          {std::to_string(Brokers::kFirst + i), ResourceType::kBroker});
+    const Cluster cluster = brokers_->Describe({});
+    for (const Broker& broker : cluster.brokers) {
+      response.config_resources.push_back({std::to_string(broker.node_id), ResourceType::kBroker});
     }
   }
   internal::MutexLock lock(&mutex_);

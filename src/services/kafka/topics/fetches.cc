@@ -1,6 +1,7 @@
 #include "kafka/topics/fetches.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 #include <vector>
 
@@ -14,16 +15,44 @@ namespace {
 // batches.
 constexpr int64_t kMaxReadBytes = 1 << 20;
 constexpr int64_t kMaxFetchBytes = 16 << 20;  // caps the client's max_bytes
+// A smaller batch costs less to copy than to send as a separate piece.
+constexpr std::size_t kMinBorrowedBytes = 4 << 10;
+// A smaller batch is cheap to read just to learn whether it fits into the response.
+constexpr int64_t kLargeBatchBytes = 64 << 10;
 
-// Copies the batches into one buffer of size `bytes`, in Kafka's wire format. Without the copy, a
-// slow client would keep the original batches in memory, including their decompressed records,
-// which may be much larger.
-net::PinnedBytes Join(const std::vector<internal::StoredBatch>& batches, std::size_t bytes,
-                      net::BufferPool* buffers) {
-  const std::shared_ptr<char[]> memory = buffers->Take(bytes);
-  char* end = memory.get();
-  for (const internal::StoredBatch& batch : batches) end = StoreBatch(batch, end);
-  return {{memory.get(), bytes}, memory};
+// glibc returns free memory to the kernel once it exceeds twice the largest block freed so far
+// (see mallopt(3)). With only read buffers, that happens so often that their page faults take up to
+// a sixth of a fetch's time. So free one larger block, which is never touched.
+void RaiseMallocThresholds() {
+  void* volatile block = std::malloc(4 * kMaxReadBytes);
+  std::free(block);
+}
+
+// Adds the batches to `records`, in Kafka's wire format. With `may_borrow`, their bodies are not
+// copied, except those that would keep much larger decompressed records in memory.
+void AddBatches(const std::vector<internal::StoredBatch>& batches, bool may_borrow,
+                net::BufferPool* buffers, BytesInPieces* records) {
+  const auto borrowed_body = [may_borrow](const internal::StoredBatch& batch) {
+    const bool is_plain = internal::CodecOf(batch.header.attributes) == internal::Codec::kNone;
+    const std::string_view body = BatchBody(batch);
+    return may_borrow && is_plain && body.size() >= kMinBorrowedBytes ? body : std::string_view();
+  };
+  std::size_t copied_bytes = 0;
+  for (const internal::StoredBatch& batch : batches) {
+    copied_bytes += BatchBytes(batch) - borrowed_body(batch).size();
+  }
+  const std::shared_ptr<char[]> memory = buffers->Take(copied_bytes);
+  char* begin = memory.get();
+  char* end = begin;
+  for (const internal::StoredBatch& batch : batches) {
+    const std::string_view body = borrowed_body(batch);
+    end = body.empty() ? StoreBatch(batch, end) : StoreWireHeader(batch, end);
+    if (body.empty()) continue;
+    // The header counts as borrowed too, so that a copy of both is contiguous.
+    records->pieces.push_back({{std::exchange(begin, end), end}, memory, /*is_borrowed=*/true});
+    records->pieces.push_back({body, batch.pin, /*is_borrowed=*/true});
+  }
+  if (begin != end) records->pieces.push_back({{begin, end}, memory});
 }
 
 absl::Status ReadUnaddressed(internal::Partition* partition, int64_t offset, int64_t max_bytes,
@@ -81,7 +110,9 @@ Fetches::Fetches(internal::Engine* engine, TopicFinder* topics, net::Loop* loop,
       loop_(loop),
       records_ready_fd_(records_ready.fd()),
       records_ready_(std::move(records_ready)),
-      watch_(loop->WhenReadable(records_ready_fd_, [this] { TryAll(); })) {}
+      watch_(loop->WhenReadable(records_ready_fd_, [this] { TryAll(); })) {
+  if (!engine->options().memory) RaiseMallocThresholds();
+}
 
 void Fetches::Fetch(Exchange exchange, const FetchRequest& request) {
   const absl::Duration deadline =
@@ -182,7 +213,8 @@ Fetches::Result Fetches::Read(const FetchRequest& request) {
     if (!call.status().ok()) found = {nullptr, ErrorCode::kNotLeaderOrFollower};
     for (const auto& partition : topic.partitions) {
       FetchResponse::Partition& answer = answers.partitions.emplace_back();
-      const Room room = {std::min<int64_t>(left, partition.max_bytes), result.bytes == 0};
+      const Room room = {std::min<int64_t>(left, partition.max_bytes), result.bytes == 0,
+                         request.min_bytes - result.bytes};
       const bool only_committed = request.isolation_level == kReadCommitted;
       if (ReadFrom(found, partition, room, only_committed, &answer)) result.is_full = true;
       const auto bytes = static_cast<int64_t>(answer.records.size());
@@ -237,8 +269,13 @@ bool Fetches::ReadFrom(const TopicFinder::Found& found, const FetchRequest::Part
     batches.erase(end_of_room, batches.end());
     if (batches.empty()) break;
     offset = batches.back().header.next_offset();
-    answer->records.pieces.push_back(
-        Join(batches, static_cast<std::size_t>(bytes - before), loop_->buffers()));
+    // Borrow only the start of a response. A socket does not accept much more at once, and holding
+    // many read buffers would make malloc return them to the kernel afterwards.
+    const bool may_borrow = room.allow_oversized && before < kMaxReadBytes;
+    AddBatches(batches, may_borrow, loop_->buffers(), &answer->records);
+    // Do not read and verify the next batch if it is probably too large.
+    const auto last = static_cast<int64_t>(BatchBytes(batches.back()));
+    if (last >= kLargeBatchBytes && !room.Has(bytes, last) && bytes >= room.min_bytes) break;
   }
   if (!only_committed) return is_full;
   auto& aborted = answer->aborted_transactions.emplace();

@@ -43,6 +43,7 @@ class Fetches {
   struct Room {
     int64_t bytes = 0;
     bool allow_oversized = false;  // allow a first batch of any size, so the client makes progress
+    int64_t min_bytes = 0;         // what the response still lacks of the request's min_bytes
 
     bool Has(int64_t taken, int64_t more) const {
       return taken + more <= bytes || (allow_oversized && taken == 0);

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "engine/topics/topic_manager.h"
-#include "kafka/request/follower.h"
 
 namespace eventlog::inline v1::kafka {
 namespace {
@@ -12,6 +11,17 @@ namespace {
 // The authorized_operations bits with all topic or cluster operations set.
 constexpr int32_t kAllOfTopic = 0b1101'1111'1000;
 constexpr int32_t kAllOfCluster = 0b1'1111'1010'0000;
+
+void PlaceOnReplicas(const Cluster& cluster, MetadataResponse::Partition* partition) {
+  const bool has_leader = cluster.controller != Cluster::kNoBroker;
+  partition->error_code = has_leader ? ErrorCode::kNone : ErrorCode::kLeaderNotAvailable;
+  partition->leader_id = cluster.controller;
+  // A follower can know the leader before it has applied its epoch.
+  if (has_leader) partition->leader_epoch = std::max(partition->leader_epoch, cluster.epoch);
+  partition->replica_nodes = cluster.replicas;
+  partition->isr_nodes = cluster.in_sync;
+  partition->offline_replicas = cluster.offline;
+}
 
 }  // namespace
 
@@ -27,20 +37,21 @@ Metadata::Metadata(internal::Engine* engine, TopicFinder* topics, const Brokers*
 MetadataResponse Metadata::Describe(const MetadataRequest& request, int16_t version,
                                     const net::Peer& peer) {
   MetadataResponse response;
-  for (const Broker& broker : brokers_->SeenBy(peer)) response.brokers.push_back({broker});
-  response.cluster_id = id_;
-  response.controller_id = Brokers::kFirst;
+  const Cluster cluster = brokers_->Describe(peer);
+  for (const Broker& broker : cluster.brokers) response.brokers.push_back({broker});
+  if (!IdOf(cluster).empty()) response.cluster_id = IdOf(cluster);
+  response.controller_id = cluster.controller;
   if (request.include_cluster_authorized_operations) {
     response.cluster_authorized_operations = kAllOfCluster;
   }
   const bool all = !request.topics.has_value() || (version == 0 && request.topics->empty());
   if (all) {
     for (std::string& name : topics_->Names()) {
-      response.topics.push_back(DescribeTopic({{}, std::move(name)}, /*create=*/false));
+      response.topics.push_back(DescribeTopic(cluster, {{}, std::move(name)}, /*create=*/false));
     }
   } else {
     for (const auto& topic : *request.topics) {
-      response.topics.push_back(DescribeTopic(topic, request.allow_auto_topic_creation));
+      response.topics.push_back(DescribeTopic(cluster, topic, request.allow_auto_topic_creation));
     }
   }
   if (!request.include_topic_authorized_operations) return response;
@@ -48,7 +59,8 @@ MetadataResponse Metadata::Describe(const MetadataRequest& request, int16_t vers
   return response;
 }
 
-MetadataResponse::Topic Metadata::DescribeTopic(const MetadataRequest::Topic& wanted, bool create) {
+MetadataResponse::Topic Metadata::DescribeTopic(const Cluster& cluster,
+                                                const MetadataRequest::Topic& wanted, bool create) {
   MetadataResponse::Topic topic;
   topic.name = wanted.name;
   topic.topic_id = wanted.topic_id;
@@ -56,12 +68,16 @@ MetadataResponse::Topic Metadata::DescribeTopic(const MetadataRequest::Topic& wa
   TopicFinder::Found found = name.empty() ? topics_->ById(wanted.topic_id) : topics_->ByName(name);
   if (found.error_code == ErrorCode::kUnknownTopicOrPartition && create && auto_creates_) {
     auto created = engine_->topic_manager()->OpenTopic(name, {.partitions = num_partitions_});
-    found.error_code = CodeOfChange(created.status(), engine_);
-    // In metadata, producers retry the usual error of a follower until they time out.
-    if (found.error_code == kFollowerError) found.error_code = ErrorCode::kTopicAuthorizationFailed;
+    found.error_code = CodeOf(created.status());
+    if (found.error_code == ErrorCode::kNotLeaderOrFollower ||
+        found.error_code == ErrorCode::kRequestTimedOut) {
+      found.error_code = ErrorCode::kLeaderNotAvailable;
+    }
     if (created.ok()) found.topic = *std::move(created);
   }
   topic.error_code = found.error_code;
+  if (found.topic == nullptr && !cluster.is_current)
+    topic.error_code = ErrorCode::kLeaderNotAvailable;
   if (found.topic == nullptr) return topic;
   topic.name = *found.topic->name();
   topic.topic_id = topics_->IdOf(*found.topic);
@@ -69,8 +85,12 @@ MetadataResponse::Topic Metadata::DescribeTopic(const MetadataRequest::Topic& wa
   for (std::size_t i = 0; i < found.topic->partitions().size(); ++i) {
     MetadataResponse::Partition& partition = topic.partitions.emplace_back();
     partition.index = static_cast<int32_t>(i);
-    partition.leader_id = brokers_->LeaderOf(*topic.name, partition.index);
     partition.leader_epoch = found.topic->partition(partition.index)->leader_epoch();
+    if (cluster.is_replicated) {
+      PlaceOnReplicas(cluster, &partition);
+      continue;
+    }
+    partition.leader_id = brokers_->LeaderOf(*topic.name, partition.index);
     partition.replica_nodes = {partition.leader_id};
     partition.isr_nodes = {partition.leader_id};
   }
@@ -82,8 +102,9 @@ MetadataResponse::Topic Metadata::DescribeTopic(const MetadataRequest::Topic& wa
 ErrorCode Metadata::Check(const ApiVersionsRequest& request, const net::Peer& peer) const {
   const bool names_broker = request.node_id >= 0;
   if (request.cluster_id.has_value() != names_broker) return ErrorCode::kInvalidRequest;
-  const bool is_here =
-      !names_broker || (request.cluster_id == id_ && request.node_id == brokers_->ReachedBy(peer));
+  if (!names_broker) return ErrorCode::kNone;
+  const Cluster cluster = brokers_->Describe(peer);
+  const bool is_here = request.cluster_id == IdOf(cluster) && request.node_id == cluster.self;
   return is_here ? ErrorCode::kNone : ErrorCode::kRebootstrapRequired;
 }
 
@@ -99,9 +120,10 @@ DescribeClusterResponse Metadata::Describe(const DescribeClusterRequest& request
     response.error_message = "unsupported endpoint type: this endpoint is a broker";
     return response;
   }
-  response.cluster_id = id_;
-  response.controller_id = Brokers::kFirst;
-  for (const Broker& broker : brokers_->SeenBy(peer)) response.brokers.push_back({broker});
+  const Cluster cluster = brokers_->Describe(peer);
+  response.cluster_id = IdOf(cluster);
+  response.controller_id = cluster.controller;
+  for (const Broker& broker : cluster.brokers) response.brokers.push_back({broker});
   if (request.include_cluster_authorized_operations) {
     response.cluster_authorized_operations = kAllOfCluster;
   }
@@ -111,6 +133,7 @@ DescribeClusterResponse Metadata::Describe(const DescribeClusterRequest& request
 DescribeTopicPartitionsResponse Metadata::DescribePartitions(
     const DescribeTopicPartitionsRequest& request) {
   DescribeTopicPartitionsResponse response;
+  const Cluster cluster = brokers_->Describe({});
   std::vector<std::string> names;
   for (const auto& topic : request.topics) names.push_back(topic.name);
   if (names.empty()) names = topics_->Names();
@@ -124,7 +147,7 @@ DescribeTopicPartitionsResponse Metadata::DescribePartitions(
       response.next_cursor = {name, 0};
       break;
     }
-    MetadataResponse::Topic known = DescribeTopic({{}, name}, /*create=*/false);
+    MetadataResponse::Topic known = DescribeTopic(cluster, {{}, name}, /*create=*/false);
     DescribeTopicPartitionsResponse::Topic& topic = response.topics.emplace_back();
     topic.error_code = known.error_code;
     topic.name = name;
@@ -140,6 +163,7 @@ DescribeTopicPartitionsResponse Metadata::DescribePartitions(
       partition.leader_epoch = known.partitions[i].leader_epoch;
       partition.replica_nodes = known.partitions[i].replica_nodes;
       partition.isr_nodes = known.partitions[i].isr_nodes;
+      partition.offline_replicas = known.partitions[i].offline_replicas;
       // the Java client requires empty lists, not null
       partition.eligible_leader_replicas.emplace();
       partition.last_known_elr.emplace();

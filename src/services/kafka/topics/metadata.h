@@ -32,7 +32,11 @@ class Metadata {
   // Maximum partitions in one DescribeTopicPartitions response, as in Kafka.
   static constexpr int32_t kMaxPartitions = 2000;
 
-  MetadataResponse::Topic DescribeTopic(const MetadataRequest::Topic& wanted, bool create);
+  const std::string& IdOf(const Cluster& cluster) const {
+    return cluster.is_replicated ? cluster.id : id_;
+  }
+  MetadataResponse::Topic DescribeTopic(const Cluster& cluster,
+                                        const MetadataRequest::Topic& wanted, bool create);
 
   internal::Engine* const engine_;
   TopicFinder* const topics_;

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "engine/topics/open_topics.h"
-#include "kafka/request/brokers.h"
 
 namespace eventlog::inline v1::kafka {
 
@@ -81,6 +80,7 @@ ElectLeadersResponse Placement::ElectLeaders(const ElectLeadersRequest& request)
 AlterPartitionReassignmentsResponse Placement::Reassign(
     const AlterPartitionReassignmentsRequest& request) const {
   AlterPartitionReassignmentsResponse response;
+  const Cluster cluster = brokers_->Describe({});
   response.allow_replication_factor_change = request.allow_replication_factor_change;
   for (const auto& topic : request.topics) {
     auto& results = response.responses.emplace_back();
@@ -92,9 +92,12 @@ AlterPartitionReassignmentsResponse Placement::Reassign(
         result.error_code = ErrorCode::kUnknownTopicOrPartition;
       } else if (!partition.replicas.has_value()) {
         result.error_code = ErrorCode::kNoReassignmentInProgress;
-      } else if (*partition.replicas != std::vector<int32_t>{Brokers::kFirst}) {
+      } else if (!std::ranges::is_permutation(*partition.replicas, cluster.replicas)) {
         result.error_code = ErrorCode::kInvalidReplicaAssignment;
-        result.error_message = "cannot reassign the partition: the cluster has only one broker";
+        result.error_message =
+            cluster.is_replicated
+                ? "cannot reassign the partition: every replica stores all partitions"
+                : "cannot reassign the partition: the cluster has only one broker";
       }
     }
   }
@@ -109,6 +112,7 @@ ListPartitionReassignmentsResponse Placement::ListReassignments(
 DescribeQuorumResponse Placement::DescribeQuorum(const DescribeQuorumRequest& request) const {
   constexpr std::string_view kMetadataTopic = "__cluster_metadata";
   DescribeQuorumResponse response;
+  const int32_t controller = brokers_->Describe({}).controller;
   for (const auto& topic : request.topics) {
     auto& described = response.topics.emplace_back();
     described.name = topic.name;
@@ -119,12 +123,12 @@ DescribeQuorumResponse Placement::DescribeQuorum(const DescribeQuorumRequest& re
         result.error_code = ErrorCode::kUnknownTopicOrPartition;
         continue;
       }
-      result.leader_id = Brokers::kFirst;
+      result.leader_id = controller;
       result.leader_epoch = 1;
-      result.current_voters.emplace_back().replica_id = Brokers::kFirst;
+      result.current_voters.emplace_back().replica_id = controller;
     }
   }
-  response.nodes.emplace_back().node_id = Brokers::kFirst;
+  response.nodes.emplace_back().node_id = controller;
   return response;
 }
 

@@ -1,4 +1,4 @@
-// Describes partition placement and rejects reassignments: one broker stores all partitions in one
+// Describes partition placement and rejects reassignments: a broker stores all partitions in one
 // directory.
 #pragma once
 
@@ -7,6 +7,7 @@
 #include "engine/engine.h"
 #include "kafka/protocol/cluster_messages.h"
 #include "kafka/protocol/placement_messages.h"
+#include "kafka/request/brokers.h"
 #include "kafka/request/topic_finder.h"
 
 namespace eventlog::inline v1::kafka {
@@ -14,7 +15,8 @@ namespace eventlog::inline v1::kafka {
 // Thread-safe.
 class Placement {
  public:
-  Placement(internal::Engine* engine, TopicFinder* topics) : engine_(engine), topics_(topics) {}
+  Placement(internal::Engine* engine, TopicFinder* topics, const Brokers* brokers)
+      : engine_(engine), topics_(topics), brokers_(brokers) {}
 
   DescribeLogDirsResponse DescribeLogDirs(const DescribeLogDirsRequest& request) const;
   AlterReplicaLogDirsResponse AlterLogDirs(const AlterReplicaLogDirsRequest& request) const;
@@ -23,7 +25,7 @@ class Placement {
       const AlterPartitionReassignmentsRequest& request) const;
   ListPartitionReassignmentsResponse ListReassignments(
       const ListPartitionReassignmentsRequest& request) const;
-  // Describes the KRaft metadata quorum. The log stores its own metadata, so this broker is
+  // Describes the KRaft metadata quorum. The log stores its own metadata, so the controller is
   // reported as the only voter.
   DescribeQuorumResponse DescribeQuorum(const DescribeQuorumRequest& request) const;
 
@@ -33,6 +35,7 @@ class Placement {
 
   internal::Engine* const engine_;
   TopicFinder* const topics_;
+  const Brokers* const brokers_;
 };
 
 }  // namespace eventlog::inline v1::kafka

@@ -13,7 +13,6 @@
 #include "format/record.h"
 #include "format/record_views.h"
 #include "kafka/protocol/batch.h"
-#include "kafka/request/follower.h"
 #include "kafka/topics/topic_configs.h"
 
 namespace eventlog::inline v1::kafka {
@@ -252,10 +251,6 @@ ProduceResponse::Partition Records::ProduceTo(const TopicFinder::Found& found,
   if (const ErrorCode code = found.Check(partition.index); code != ErrorCode::kNone) {
     return refuse(code, "the topic has no such partition");
   }
-  if (const std::string leader = engine_->replicator().OtherLeader(); !leader.empty()) {
-    return refuse(kFollowerError, "this server's log is a follower of the replica at " + leader +
-                                      "; produce to the server of the leader");
-  }
   if (!partition.records.has_value()) {
     return refuse(ErrorCode::kInvalidRecord, "the request has no records for this partition");
   }
@@ -383,7 +378,7 @@ DeleteRecordsResponse Records::DeleteRecords(const DeleteRecordsRequest& request
       const absl::Status deleted = engine_->Mutate([&](auto& mutations) {
         return mutations.DeleteRecords(*found.topic, partition.index, before);
       });
-      answer.error_code = CodeOfChange(deleted, engine_);
+      answer.error_code = CodeOf(deleted);
       answer.low_watermark = of->log_start_offset();
     }
   }

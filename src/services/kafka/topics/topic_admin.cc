@@ -6,15 +6,15 @@
 #include <utility>
 
 #include "engine/topics/topic_manager.h"
-#include "kafka/request/follower.h"
 #include "kafka/topics/configs.h"
 #include "kafka/topics/topic_configs.h"
 
 namespace eventlog::inline v1::kafka {
 namespace {
 
-// Replaces kInvalidRequest with `invalid`, Kafka's specific code for the operation.
+// Returns the codes that Kafka's controller uses. `invalid` is that for this operation's arguments.
 ErrorCode Specific(ErrorCode code, ErrorCode invalid) {
+  if (code == ErrorCode::kNotLeaderOrFollower) return ErrorCode::kNotController;
   return code == ErrorCode::kInvalidRequest ? invalid : code;
 }
 
@@ -93,7 +93,7 @@ CreateTopicsResponse TopicAdmin::CreateTopics(const CreateTopicsRequest& request
     }
     CreateTopicsResponse::Topic refused;
     refused.name = std::move(answer.name);
-    refused.error_code = Specific(CodeOfChange(topic.status(), engine_), ErrorCode::kInvalidConfig);
+    refused.error_code = Specific(CodeOf(topic.status()), ErrorCode::kInvalidConfig);
     refused.error_message = MessageOf(topic.status());
     answer = std::move(refused);
   }
@@ -137,7 +137,7 @@ CreateTopicsResponse::Topic TopicAdmin::CheckTopic(
   }
   good->emplace_back(wanted.name, *config);
   answer.num_partitions = partitions;
-  answer.replication_factor = 1;
+  answer.replication_factor = static_cast<int16_t>(brokers_->Describe({}).replicas.size());
   answer.configs.emplace();
   for (auto& entry : DescribeTopicConfigs(wanted.name, *config)) {
     answer.configs->push_back({std::move(entry.name), std::move(entry.value), entry.read_only,
@@ -165,8 +165,9 @@ DeleteTopicsResponse::Result TopicAdmin::DeleteTopic(const DeleteTopicsRequest::
   if (found.topic == nullptr) return result;
   result.name = *found.topic->name();
   result.topic_id = topics_->IdOf(*found.topic);
-  const absl::Status status = engine_->topic_manager()->DeleteTopic(*found.topic->name());
-  result.error_code = CodeOfChange(status, engine_);
+  const absl::Status status =
+      engine_->Mutate([&](auto& mutations) { return mutations.DeleteTopic(*found.topic->name()); });
+  result.error_code = Specific(CodeOf(status), ErrorCode::kInvalidRequest);
   result.error_message = MessageOf(status);
   return result;
 }
@@ -201,7 +202,7 @@ CreatePartitionsResponse::Result TopicAdmin::AddPartitions(
   if (validate_only) return result;
   const absl::Status status = engine_->topic_manager()->AlterTopic(
       wanted.name, {.partitions = wanted.count}, {.force = true});  // as Kafka does
-  result.error_code = Specific(CodeOfChange(status, engine_), ErrorCode::kInvalidPartitions);
+  result.error_code = Specific(CodeOf(status), ErrorCode::kInvalidPartitions);
   result.error_message = MessageOf(status);
   return result;
 }

@@ -4,6 +4,7 @@
 #include "engine/engine.h"
 #include "engine/topics/topic_manager.h"
 #include "kafka/protocol/admin_messages.h"
+#include "kafka/request/brokers.h"
 #include "kafka/request/test_hooks.h"
 #include "kafka/request/topic_finder.h"
 
@@ -13,9 +14,13 @@ namespace eventlog::inline v1::kafka {
 class TopicAdmin {
  public:
   // `num_partitions` is the default partition count for new topics.
-  TopicAdmin(internal::Engine* engine, TopicFinder* topics, TestHooks* hooks,
-             int32_t num_partitions)
-      : engine_(engine), topics_(topics), hooks_(hooks), num_partitions_(num_partitions) {}
+  TopicAdmin(internal::Engine* engine, TopicFinder* topics, const Brokers* brokers,
+             TestHooks* hooks, int32_t num_partitions)
+      : engine_(engine),
+        topics_(topics),
+        brokers_(brokers),
+        hooks_(hooks),
+        num_partitions_(num_partitions) {}
 
   CreateTopicsResponse CreateTopics(const CreateTopicsRequest& request);
   DeleteTopicsResponse DeleteTopics(const DeleteTopicsRequest& request);
@@ -32,6 +37,7 @@ class TopicAdmin {
 
   internal::Engine* const engine_;
   TopicFinder* const topics_;
+  const Brokers* const brokers_;
   TestHooks* const hooks_;
   const int32_t num_partitions_;
 };

@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "engine/append/appender.h"
 #include "engine/call.h"
+#include "eventlog/status_macros.h"
 #include "format/transactions.h"
 #include "partition/append_wait.h"
 #include "partition/partition.h"
@@ -20,21 +21,14 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-// Number of batches remembered per producer: the most that a client may have in flight.
-constexpr std::size_t kMaxSent = 5;
 // With more producers than this in a partition, the state is reloaded from the last kRecentBytes,
 // which cannot contain that many.
 constexpr std::size_t kMaxProducers = 200'000;
 // How many bytes at the end of a partition are scanned to rebuild the producer state, unless their
 // producers have expired. The last kNewestBytes are scanned even then, because their timestamps may
 // have been set by the application.
-constexpr int64_t kRecentBytes = 16 << 20;
+constexpr int64_t kRecentBytes = internal::kSnapshotLagBytes;
 constexpr int64_t kNewestBytes = 64 << 10;
-constexpr int64_t kExpiryMs = 86'400'000;  // Kafka's producer.id.expiration.ms
-// How far back the original of a retried batch is searched for. It limits the cost of producers
-// whose timestamps lie in the past.
-constexpr int64_t kMaxOlderBytes = 1 << 30;
-constexpr int64_t kMaxReadBytes = 1 << 20;
 
 // Sequence numbers wrap around to 0 after INT32_MAX.
 int32_t Plus(int32_t sequence, int32_t count) {
@@ -71,7 +65,8 @@ void Producers::Note(const internal::BatchHeader& batch, internal::Appended appe
   producer->next_sequence = Plus(LastSequence(batch), 1);
   std::vector<Sent>& sent = producer->sent;
   sent.push_back({batch.base_sequence, LastSequence(batch), std::move(appended)});
-  while (sent.size() > kMaxSent && sent.front().appended.end_offset <= high_watermark) {
+  while (sent.size() > internal::kBatchesPerProducer &&
+         sent.front().appended.end_offset <= high_watermark) {
     sent.erase(sent.begin());
   }
 }
@@ -100,26 +95,12 @@ void Producers::NoteMarker(const internal::WriterIdentity& writer, Producer* pro
   producer->next_sequence = 0;
 }
 
-// A corrupt batch does not fail the produce request.
-std::optional<int64_t> Producers::LoadSegments(internal::Partition* partition, int64_t begin,
-                                               int64_t end,
-                                               std::map<int64_t, Producer>* producers) {
-  return internal::VisitSealed(*partition, begin, end, kMaxReadBytes,
-                               [producers](const auto& header) { NoteStored(header, producers); });
-}
-
-// Rebuilds the producer state from the batches from `begin` on, including those in the tail.
+// Rebuilds the producer state from the batches from `begin` on. A corrupt batch does not fail the
+// produce request.
 void Producers::Load(internal::Partition* partition, int64_t begin,
                      std::map<int64_t, Producer>* producers) {
-  const int64_t end = partition->high_watermark();
-  internal::FetchCursor cursor;
-  int64_t offset = LoadSegments(partition, begin, INT64_MAX, producers).value_or(end);
-  while (offset < end) {
-    std::vector<internal::StoredBatch> batches;
-    if (!partition->Read(offset, kMaxReadBytes, &cursor, &batches).ok() || batches.empty()) break;
-    for (const internal::StoredBatch& batch : batches) NoteStored(batch.header, producers);
-    offset = batches.back().header.next_offset();
-  }
+  VisitBatchHeaders(partition, begin, INT64_MAX,
+                    [producers](const auto& header) { NoteStored(header, producers); });
   for (auto& [id, producer] : *producers) {
     if (producer.sent.empty()) producer.next_sequence.reset();
   }
@@ -134,7 +115,7 @@ void Producers::PartitionProducers::LoadOnce(const internal::TopicState& of, int
   // If this fails, the log is poisoned, and the state is loaded again after Reopen.
   if (loaded_epoch == epoch) AwaitPendingAppends(of.engine()->journal(), partition).IgnoreError();
   producers.clear();
-  const int64_t expired_ms = of.engine()->log_time().Now().wall_ms - kExpiryMs;
+  const int64_t expired_ms = of.engine()->log_time().Now().wall_ms - internal::kProducerExpiryMs;
   loaded_from = std::max(OffsetBeforeEnd(*partition, kRecentBytes),
                          std::min(partition->OffsetForTimestamp(expired_ms).value_or(0),
                                   OffsetBeforeEnd(*partition, kNewestBytes)));
@@ -147,19 +128,21 @@ void Producers::PartitionProducers::LoadOnce(const internal::TopicState& of, int
 std::size_t Producers::PartitionProducers::Expire(const internal::LogMoment& now) {
   return std::erase_if(producers, [&now](const auto& each) {
     const Producer& producer = each.second;
-    return producer.used_ms == kNever ? producer.last_timestamp_ms < now.wall_ms - kExpiryMs
-                                      : producer.used_ms < now.log_ms - kExpiryMs;
+    return producer.used_ms == kNever
+               ? producer.last_timestamp_ms < now.wall_ms - internal::kProducerExpiryMs
+               : producer.used_ms < now.log_ms - internal::kProducerExpiryMs;
   });
 }
 
 void Producers::Expire(const internal::LogMoment& now) {
-  std::vector<std::shared_ptr<PartitionProducers>> all;
+  std::vector<std::pair<int32_t, std::shared_ptr<PartitionProducers>>> all;
   {
     internal::MutexLock lock(&mutex_);
-    for (const auto& [place, known] : partitions_) all.push_back(known);
+    for (const auto& [place, known] : partitions_) all.emplace_back(place.second, known);
   }
   [[maybe_unused]] std::size_t forgotten = 0;
-  for (const auto& known : all) {
+  for (const auto& [number, known] : all) {
+    known->ExtendSnapshot(number);
     internal::MutexLock lock(&known->mutex);
     forgotten += known->Expire(now);
   }
@@ -168,27 +151,70 @@ void Producers::Expire(const internal::LogMoment& now) {
 #endif
 }
 
-void Producers::PartitionProducers::LoadOlder(internal::Partition* partition,
-                                              const internal::BatchHeader& retry) {
-  if (loaded_from <= partition->log_start_offset() || producers.size() > kMaxProducers / 2) return;
-  int64_t begin = partition->OffsetForTimestamp(retry.max_timestamp_ms).value_or(loaded_from);
-  if (begin >= loaded_from) return;
-  begin = std::max(begin, OffsetBeforeEnd(*partition, kMaxOlderBytes));
-  if (begin >= loaded_from) return;
-  std::map<int64_t, Producer> older;
-  LoadSegments(partition, begin, std::exchange(loaded_from, begin), &older);
-  for (auto& [id, found] : older) {
-    Producer& producer = producers[id];
-    // next_sequence stays unset, because compaction may have removed the producer's later batches.
-    if (producer.epoch < 0) {
-      producer = {found.epoch, found.last_timestamp_ms, {}, {}, producer.used_ms};
-    }
-    while (producer.epoch == found.epoch && producer.sent.size() < kMaxSent &&
-           !found.sent.empty()) {
-      producer.sent.insert(producer.sent.begin(), std::move(found.sent.back()));
-      found.sent.pop_back();
+void Producers::PartitionProducers::ExtendSnapshot(int32_t number) {
+  const std::shared_ptr<internal::TopicState> of = topic.lock();
+  if (of == nullptr) return;
+  const internal::Call call(of->engine());
+  internal::Partition* const partition = of->partition(number).get();
+  internal::ProducerSnapshots* const snapshots = of->engine()->producer_snapshots();
+  if (!call.status().ok() || !snapshots->IsBehind(*partition)) return;
+  internal::KnownBatches known;
+  int64_t end = 0;
+  {
+    internal::MutexLock lock(&mutex);
+    if (loaded_epoch != partition->leader_epoch()) return;
+    end = partition->high_watermark();
+    known.from = loaded_from;
+    for (const auto& [id, producer] : producers) {
+      for (const Sent& sent : producer.sent) {
+        if (sent.appended.IsRolledBack()) continue;
+        known.batches.push_back(
+            {.base_offset = sent.appended.first_offset,
+             .max_timestamp_ms = producer.last_timestamp_ms,
+             .writer = {id, producer.epoch},
+             .base_sequence = sent.first_sequence,
+             .last_offset_delta = Plus(sent.last_sequence, -sent.first_sequence)});
+      }
     }
   }
+  snapshots->Extend(partition, end, std::move(known)).IgnoreError();  // the next run retries
+}
+
+absl::Status Producers::PartitionProducers::LoadOlder(const internal::TopicState& of,
+                                                      int32_t number,
+                                                      const internal::WriterIdentity& writer,
+                                                      Producer* producer) {
+  internal::Partition* const partition = of.partition(number).get();
+  internal::ProducerSnapshots* const snapshots = of.engine()->producer_snapshots();
+  EVENTLOG_RETURN_IF_ERROR(of.engine()->replicator().AwaitReplicas(of, /*may_wait=*/false));
+  EVENTLOG_RETURN_IF_ERROR(snapshots->Create(of, number));
+  EVENTLOG_RETURN_IF_ERROR(
+      snapshots->Extend(partition, std::min(loaded_from, partition->high_watermark())));
+  if (producer->epoch >= 0 && producer->epoch != writer.producer_epoch) return absl::OkStatus();
+  std::vector<internal::BatchHeader> older = snapshots->Find(*partition, writer);
+  std::vector<Sent>& sent = producer->sent;
+  for (; !older.empty() && sent.size() < internal::kBatchesPerProducer; older.pop_back()) {
+    const internal::BatchHeader& batch = older.back();
+    if (!sent.empty() && batch.base_offset >= sent.front().appended.first_offset) continue;
+    if (sent.empty()) producer->last_timestamp_ms = batch.max_timestamp_ms;
+    producer->epoch = writer.producer_epoch;
+    sent.insert(
+        sent.begin(),
+        {batch.base_sequence, LastSequence(batch), {batch.base_offset, batch.next_offset()}});
+    // A snapshot does not determine next_sequence, because it may lack the producer's last batches.
+    if (producer->next_sequence == batch.base_sequence) producer->next_sequence.reset();
+  }
+  return absl::OkStatus();
+}
+
+bool Producers::IsInOrder(const Producer& producer, const internal::BatchHeader& batch,
+                          bool is_new) {
+  const bool is_new_epoch = batch.writer.producer_epoch > producer.epoch && producer.epoch >= 0;
+  if (is_new_epoch || is_new) return batch.base_sequence == 0;
+  if (producer.next_sequence.has_value()) return batch.base_sequence == *producer.next_sequence;
+  if (producer.sent.empty()) return true;
+  const int32_t next = Plus(producer.sent.back().last_sequence, 1);
+  return Plus(batch.base_sequence, -next) < INT32_MAX / 2;  // whether it is not before `next`
 }
 
 std::shared_ptr<Producers::PartitionProducers> Producers::Find(
@@ -210,10 +236,12 @@ Producers::Result Producers::Append(const std::shared_ptr<internal::TopicState>&
   internal::MutexLock lock(&known->mutex);
   known->LoadOnce(*topic, partition);
   Producer& producer = known->producers[batch.writer.producer_id];
-  producer.used_ms = topic->engine()->log_time().NowMs();
+  const bool is_first =
+      std::exchange(producer.used_ms, topic->engine()->log_time().NowMs()) == kNever;
   ForgetRolledBack(&producer);
-  if (producer.next_sequence != batch.base_sequence) {
-    known->LoadOlder(topic->partition(partition).get(), batch);
+  ErrorCode load_error = ErrorCode::kNone;
+  if (is_first || producer.sent.empty() || producer.next_sequence != batch.base_sequence) {
+    load_error = CodeOf(known->LoadOlder(*topic, partition, batch.writer, &producer));
   }
   const int16_t epoch = batch.writer.producer_epoch;
   if (epoch < producer.epoch) return {ErrorCode::kInvalidProducerEpoch};
@@ -232,20 +260,20 @@ Producers::Result Producers::Append(const std::shared_ptr<internal::TopicState>&
       return {CodeOf(committed), again->appended};
     }
   }
-  const bool is_new_epoch = epoch > producer.epoch && producer.epoch >= 0;
   const bool is_new = producer.epoch < 0 && begins_at_zero &&
                       !HasOpenTransaction(*topic->partition(partition), batch.writer);
-  const std::optional<int32_t> next = is_new_epoch || is_new ? 0 : producer.next_sequence;
-  if (next.has_value() && batch.base_sequence != *next) {
-    return {ErrorCode::kOutOfOrderSequenceNumber};
+  const bool is_loaded = load_error == ErrorCode::kNone;
+  if (!IsInOrder(producer, batch, is_new)) {
+    return {is_loaded ? ErrorCode::kOutOfOrderSequenceNumber : load_error};
   }
-  Result result =
-      append(producer.sent.empty() ? internal::Appended() : producer.sent.back().appended);
+  Result result = is_loaded ? append(producer.sent.empty() ? internal::Appended()
+                                                           : producer.sent.back().appended)
+                            : Result{load_error};
   if (result.code == ErrorCode::kNone) {
     Note(batch, result.appended, topic->partition(partition)->high_watermark(), &producer);
-  } else if (IsRetriable(result.code) && producer.sent.empty()) {
+  } else if (IsRetriable(result.code) && (producer.sent.empty() || !producer.next_sequence)) {
     // The producer may already have sent later batches. Reject them until it has retried this one.
-    producer.epoch = epoch;
+    if (std::exchange(producer.epoch, epoch) != epoch) producer.sent.clear();
     producer.next_sequence = batch.base_sequence;
   }
   return result;

@@ -1,6 +1,7 @@
 // The state of idempotent producers: the sequence numbers of each producer's last batches, which
 // are used to deduplicate retries. Stored batches include their sequence numbers, so the state is
-// rebuilt from them after a restart. As in Kafka, a producer is forgotten after a day without use.
+// rebuilt after a restart from the end of the partition, and from its snapshot (see
+// ProducerSnapshots). As in Kafka, a producer is forgotten after a day without use.
 //
 // A sequence number advances before its batch is durable, so a duplicate of a pending batch waits
 // for the original. After a batch is rolled back, the producer's later batches are rejected until
@@ -18,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "base/mutex.h"
 #include "engine/topics/topic_state.h"
+#include "engine/transactions/producer_snapshots.h"
 #include "format/record_batch.h"
 #include "kafka/protocol/cluster_messages.h"
 #include "kafka/protocol/error_code.h"
@@ -55,7 +57,8 @@ class Producers {
   std::vector<DescribeProducersResponse::Producer> Describe(
       const std::shared_ptr<internal::TopicState>& topic, int32_t partition) EVENTLOG_LOCKS(mutex_);
 
-  // Forgets the producers that have not been used for a day.
+  // Extends the snapshots that are behind, and forgets the producers that have not been used for a
+  // day. Blocks on disk I/O.
   void Expire(const internal::LogMoment& now) EVENTLOG_LOCKS(mutex_);
 
  private:
@@ -82,9 +85,12 @@ class Producers {
         ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
     // Returns the number of producers that it has forgotten.
     std::size_t Expire(const internal::LogMoment& now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
-    // Also loads the batches that can be the original of `retry`, judging by their timestamps.
-    void LoadOlder(internal::Partition* partition, const internal::BatchHeader& retry)
+    // Adds the producer's batches from before `loaded_from`. Fails like a write.
+    absl::Status LoadOlder(const internal::TopicState& of, int32_t number,
+                           const internal::WriterIdentity& writer, Producer* producer)
         ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
+    // Extends the snapshot if it is behind, so that the next server need not read those batches.
+    void ExtendSnapshot(int32_t number) ABSL_LOCKS_EXCLUDED(mutex);
 
     const std::weak_ptr<internal::TopicState> topic;
     internal::Mutex mutex;  // held during an append
@@ -101,10 +107,8 @@ class Producers {
                          std::map<int64_t, Producer>* producers);
   static void ForgetRolledBack(Producer* producer);
   static void NoteMarker(const internal::WriterIdentity& writer, Producer* producer);
-  // Loads the batches between two offsets. Returns the offset up to which it has read, or nullopt
-  // if the last segment is corrupt.
-  static std::optional<int64_t> LoadSegments(internal::Partition* partition, int64_t begin,
-                                             int64_t end, std::map<int64_t, Producer>* producers);
+  // Whether the producer may append this batch, which is not one of its known ones.
+  static bool IsInOrder(const Producer& producer, const internal::BatchHeader& batch, bool is_new);
   static void Load(internal::Partition* partition, int64_t begin,
                    std::map<int64_t, Producer>* producers);
   std::shared_ptr<PartitionProducers> Find(const std::shared_ptr<internal::TopicState>& topic,

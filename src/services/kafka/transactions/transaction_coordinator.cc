@@ -63,7 +63,7 @@ bool IsUnused(const TransactionalId& id, const internal::LogMoment& now) {
 }  // namespace
 
 TransactionCoordinator::TransactionCoordinator(internal::Engine* engine, Producers* producers)
-    : TransactionLog(&engine->topics()),
+    : TransactionLog(&engine->topics(), engine->storage().overlap()),
       engine_(engine),
       producers_(producers),
       state_topic_(engine, kTransactionStateTopic),

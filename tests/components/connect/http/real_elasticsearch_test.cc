@@ -5,10 +5,13 @@
 #include "eventlog/elasticsearch_sink.h"
 #include "eventlog/eventlog.h"
 #include "support/catch.h"
+#include "support/eventually.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
 namespace {
+
+const absl::Time kTime = absl::FromUnixMillis(7);
 
 // Returns the documents of an index by ID.
 std::map<std::string, nlohmann::json> Documents(const ElasticsearchServer& server,
@@ -23,11 +26,12 @@ std::map<std::string, nlohmann::json> Documents(const ElasticsearchServer& serve
 void TryValues(const ElasticsearchServer& server, bool by_key) {
   Log log = *Log::Open({.memory = true});
   const Topic topic = *log.OpenTopic("stock", {.key_index = true});
-  const std::vector<ProducerRecord> records = {{.key = "a", .value = "{\"n\": 1}"},
-                                               {.key = "b", .value = "{\"n\": 2}"},
-                                               {.key = "c", .value = "{\"n\": \"text\"}"},
-                                               {.key = "a", .value = "{\n\"n\": 3}"},
-                                               {.key = "b", .value = nullptr}};
+  const std::vector<ProducerRecord> records = {
+      {.key = "a", .value = "{\"n\": 1}", .timestamp = kTime},
+      {.key = "b", .value = "{\"n\": 2}"},
+      {.key = "c", .value = "{\"n\": \"text\"}"},
+      {.key = "a", .value = "{\n\"n\": 3}"},
+      {.key = "b", .value = nullptr}};
   REQUIRE(topic.AppendAll(records).ok());
   const std::string index = by_key ? "newest" : "all";
   for (const std::string name : {"first", "again"}) {  // the second run sends everything again
@@ -47,15 +51,28 @@ void TryValues(const ElasticsearchServer& server, bool by_key) {
   CHECK(documents["a"]["_version"] == 3);
 }
 
-// Uses the same index from a second log, whose offsets are lower than those of the first.
+// Uses the same indexes from a second log, whose offsets are lower than those of the first.
 void TryOtherLog(const ElasticsearchServer& server) {
   Log log = *Log::Open({.memory = true});
-  REQUIRE(log.OpenTopic("stock")->Append({.key = "a", .value = "{\"n\": 4}"}).ok());
-  Connector connector = *Connector::Start(
-      log, ElasticsearchSink({.url = server.url(), .index = "newest", .by_key = true}),
-      {.name = "other", .topics = {"stock"}});
-  CHECK_THAT(connector.CatchUp(absl::Seconds(5)).ToString(),
-             Catch::Contains("the index contains documents from another log"));
+  const Topic topic = *log.OpenTopic("stock");
+  const auto append = [&](const char* key) {
+    REQUIRE(topic.Append({.key = key, .value = "{\"n\": 4}", .timestamp = kTime}).ok());
+  };
+  const auto start = [&](const std::string& index) {
+    return *Connector::Start(
+        log, ElasticsearchSink({.url = server.url(), .index = index, .by_key = index == "newest"}),
+        {.name = index, .topics = {"stock"}});
+  };
+  append("a");
+  REQUIRE(start("all").CatchUp(absl::Seconds(60)).ToString() == "OK");
+  CHECK(Documents(server, "all").size() == 4);
+  Connector connector = start("newest");
+  REQUIRE(Eventually([&] { return !connector.Describe().error.ok(); }));
+  CHECK_THAT(connector.Describe().error.ToString(),
+             Catch::Contains("offset 0, because its document in the index newest has version 3"));
+  for (const char* key : {"x", "y", "a"}) append(key);
+  REQUIRE(connector.CatchUp(absl::Seconds(60)).ToString() == "OK");
+  CHECK(Documents(server, "newest")["a"]["_source"]["n"] == 4);
 }
 
 struct Request {

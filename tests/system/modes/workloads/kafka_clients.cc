@@ -1,5 +1,5 @@
-// Workloads of librdkafka clients, which use the Kafka server of their own process. A client's
-// error becomes Unavailable, with the name of the Kafka error at the start of the message.
+// Workloads of librdkafka clients, which bootstrap from the Kafka server of their own process. A
+// client's error becomes Unavailable, with the name of the Kafka error at the start of the message.
 #include <librdkafka/rdkafka.h>
 
 #include <array>
@@ -162,7 +162,8 @@ class KafkaTransactions final : public KafkaWorkload {
 };
 
 // A consumer must begin at the group's committed offset, and read on without a gap. It is a static
-// member, so that it need not wait for the session of a killed predecessor.
+// member, so that it need not wait for the session of a killed predecessor. The consumers of all
+// replicas reach the same server, so each has its own group.
 class KafkaGroups final : public KafkaWorkload {
  public:
   using KafkaWorkload::KafkaWorkload;
@@ -174,10 +175,13 @@ class KafkaGroups final : public KafkaWorkload {
   absl::StatusOr<int64_t> Check() override { return consumed_; }
 
  private:
+  bool is_replica() const { return member_.plan().deployment == Deployment::kReplicated; }
+
   absl::Status Connect() override {
     least_start_ = is_current() ? committed_.load() : 0;
     next_.reset();
-    EVENTLOG_RETURN_IF_ERROR(NewClient(RD_KAFKA_CONSUMER, {{"group.id", "consumers"},
+    const std::string group = fmt::format("consumers-{}", is_replica() ? member_.index() : 0);
+    EVENTLOG_RETURN_IF_ERROR(NewClient(RD_KAFKA_CONSUMER, {{"group.id", group},
                                                            {"group.instance.id", "only"},
                                                            {"auto.offset.reset", "earliest"},
                                                            {"enable.auto.commit", "false"},
@@ -200,11 +204,13 @@ class KafkaGroups final : public KafkaWorkload {
     }
     EVENTLOG_RETURN_IF_ERROR(ToStatus(rd_kafka_commit(client(), nullptr, /*async=*/0)));
     RaiseTo(&committed_, *next_);
+    least_start_ = *next_;
     return absl::OkStatus();
   }
   absl::Status Consume(int64_t offset) {
-    const bool is_expected =
-        next_.has_value() ? offset == *next_ : offset >= least_start_ && offset <= processed_;
+    // After a failover, the client may join again and repeat what it has not committed.
+    const int64_t least = next_.has_value() && !is_replica() ? *next_ : least_start_;
+    const bool is_expected = offset >= least && offset <= next_.value_or(processed_);
     if (!is_expected) {
       return Violation(
           fmt::format("consumed offset {} instead of {}", offset, next_.value_or(least_start_)));

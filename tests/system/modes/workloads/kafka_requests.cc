@@ -10,6 +10,7 @@
 #include "fmt/format.h"
 #include "kafka/protocol/admin_messages.h"
 #include "kafka/protocol/cluster_messages.h"
+#include "kafka/protocol/group_messages.h"
 #include "kafka/protocol/share_messages.h"
 #include "system/modes/workload.h"
 
@@ -72,6 +73,7 @@ class KafkaShareGroups final : public Workload {
   }
   absl::Status Change() override {
     EVENTLOG_RETURN_IF_ERROR(Feed(&writer_, topic_));
+    if (member_.mode() == Mode::kFollower) return CheckRedirection();
     if (!connection_.has_value()) {
       EVENTLOG_ASSIGN_OR_RETURN(const std::string address, member_.KafkaAddress());
       connection_.emplace(address);
@@ -102,6 +104,24 @@ class KafkaShareGroups final : public Workload {
     // Clients retry an error of the whole response without reporting it, so it matches no cell.
     if (!ErrorIn(*response).ok()) return absl::UnavailableError("the request has failed");
     return *response;
+  }
+
+  // A client would continue at the leader's server, where that process's workload runs.
+  absl::Status CheckRedirection() {
+    connection_.reset();
+    EVENTLOG_ASSIGN_OR_RETURN(const std::string address, member_.KafkaAddress());
+    kafka::TestConnection connection(address);
+    const auto heartbeat = connection.TryCall<kafka::ShareGroupHeartbeatResponse>(
+        kafka::ShareGroupHeartbeatRequest{.group_id = kGroup, .member_id = "member"}, 1);
+    if (!heartbeat.has_value()) return absl::UnavailableError("the server has disconnected");
+    const auto found = connection.TryCall<kafka::FindCoordinatorResponse>(
+        kafka::FindCoordinatorRequest{.coordinator_keys = {kGroup}}, 4);
+    if (!found.has_value()) return absl::UnavailableError("the server has disconnected");
+    const auto& coordinator = found->coordinators.at(0);
+    EVENTLOG_RETURN_IF_ERROR(ErrorIn(coordinator));
+    const bool is_redirected = heartbeat->error_code == kafka::ErrorCode::kNotCoordinator &&
+                               fmt::format("{}:{}", coordinator.host, coordinator.port) != address;
+    return is_redirected ? absl::OkStatus() : absl::UnavailableError("it was not redirected");
   }
 
   absl::Status Heartbeat() {

@@ -158,11 +158,17 @@ class Compaction final : public Workload {
     return OpenTopic("compacted", &topic_, {.cleanup_policy = CleanupPolicy::kCompact});
   }
   absl::Status Change() override {
+    if (member_.mode() == Mode::kFollower && rng_.Chance(16)) {
+      const absl::Status compacted = topic_.Compact();
+      if (ReasonOf(compacted) == ErrorReason::kNotLeader) return Violation("Compact was rejected");
+      EVENTLOG_RETURN_IF_ERROR(compacted);
+    }
     const Item item = writer_.Next();
     EVENTLOG_RETURN_IF_ERROR(
         writer_.Finish(topic_.Append({.key = item.key(), .value = item.value()}).status()));
     if (rng_.Chance(220)) return absl::OkStatus();
     EVENTLOG_RETURN_IF_ERROR(topic_.Compact());
+    removed_here_[static_cast<std::size_t>(item.lane)] = item.number;
     SeriesFacts& removed = facts_.series[1];
     RaiseTo(&removed.acknowledged[static_cast<std::size_t>(item.lane)], item.number);
     RaiseTo(&removed.lanes, item.lane + 1);
@@ -172,8 +178,10 @@ class Compaction final : public Workload {
     std::vector<int64_t> removed = AcknowledgedIn(facts_.series[1]);
     const std::vector<int64_t> acknowledged = AcknowledgedIn(facts_.series[0]);
     if (!is_current()) removed.clear();
-    std::map<std::size_t, int64_t> next;  // by lane
-    for (std::size_t lane = 0; lane < removed.size(); ++lane) next[lane] = removed[lane];
+    std::map<std::size_t, int64_t> next = removed_here_;
+    for (std::size_t lane = 0; lane < removed.size(); ++lane) {
+      next[lane] = std::max(next[lane], removed[lane]);
+    }
     EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer, log_.NewConsumer({.topics = {"compacted"}}));
     EVENTLOG_RETURN_IF_ERROR(ReadToEnd(&consumer, [&](const RecordView& record) {
       EVENTLOG_ASSIGN_OR_RETURN(const Item item, Item::Parse(record.value()));
@@ -195,6 +203,7 @@ class Compaction final : public Workload {
  private:
   Topic topic_;
   SeriesWriter writer_{&facts_.series[0]};
+  std::map<std::size_t, int64_t> removed_here_;  // by lane, after this process's own calls
 };
 
 }  // namespace

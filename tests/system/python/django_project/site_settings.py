@@ -1,4 +1,4 @@
-"""The project of test_django.py. Its files are in the working directory."""
+"""The project that django_runner.py runs. Its files are in the working directory."""
 
 import json
 import os
@@ -7,12 +7,7 @@ from urllib.parse import parse_qsl
 
 FRAMEWORK = os.environ["TASK_FRAMEWORK"]
 
-INSTALLED_APPS = [
-    "eventlog.django",
-    "eventlog.django.outbox",
-    "shop",
-    *(["django_tasks"] if FRAMEWORK == "django_tasks" else []),
-]
+INSTALLED_APPS = ["eventlog.django", "shop", *(["django_tasks"] if FRAMEWORK == "django_tasks" else [])]
 ROOT_URLCONF = "site_wsgi"
 ALLOWED_HOSTS = ["localhost"]
 SECRET_KEY = "for tests"
@@ -38,3 +33,5 @@ TASKS = {
         },
     },
 }
+if "database" in os.environ.get("TASK_OPTIONS", ""):
+    INSTALLED_APPS.append("eventlog.django.outbox")  # as a project that also opens an outbox itself

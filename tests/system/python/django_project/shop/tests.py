@@ -230,6 +230,8 @@ class BackendTest(TestCase):
             ({"priorities": {"other": range(1, 5)}}, "not in QUEUES"),
             ({"priorities": {"urgent": range(5), "default": range(4, 9)}}, "priority 4 to two queues"),
             ({"relay": False}, "must be True, or False together with 'database'"),
+            ({"outboxes": ["missing"]}, "must list keys of DATABASES"),
+            ({"outboxes": [], "database": "default"}, "excludes 'database'"),
             ({"queues": []}, "must list the queues"),
         ]:
             with self.subTest(options), with_options(**options):

@@ -11,6 +11,7 @@ from typing import Any
 from django.core.exceptions import ImproperlyConfigured
 from django.core.management.base import BaseCommand, CommandError
 
+import eventlog
 from eventlog.django._framework import TASKS_LOGGER, task_backends
 from eventlog.django.backend import EventlogBackend
 
@@ -59,6 +60,10 @@ class Command(BaseCommand):
                 backend.work(**{name: options[name] for name in names})
         except (ImproperlyConfigured, ValueError) as error:
             raise CommandError(error) from error
+        except eventlog.Error as error:
+            if error.reason not in ("WRONG_LOG", "DURABLE_DATA_MISSING"):
+                raise
+            raise CommandError(error) from error  # the message names the remedy
 
     @contextmanager
     def _printing_log(self, verbosity: int) -> Iterator[None]:

@@ -1,0 +1,1 @@
+"""Django finds one migration in each module of this package."""
