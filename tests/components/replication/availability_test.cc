@@ -39,6 +39,21 @@ TEST_CASE("a dead follower delays appends for less than two seconds", "[replicat
   CHECK(set.Pause("a") == absl::ZeroDuration());
 }
 
+TEST_CASE("a follower fsyncs only its entries for each write", "[replication]") {
+  ReplicaSet set;
+  const Topic topic = Must(set['a'].log().OpenTopic(
+      "batches", {.segment_bytes = 16 << 20, .configs = {{"batch.bytes", "4096"}}}));
+  int fsyncs = 0;
+  set.DiskOf('b').Intercept([&fsyncs](const FaultFileSystem::Call& call) {
+    if (call.name == "SyncData" && call.path.starts_with("log/journal/")) ++fsyncs;
+    return absl::OkStatus();
+  });
+  for (int i = 0; i < 200; ++i) REQUIRE(topic.Append({.value = std::string(4096, 'x')}).ok());
+  set.DiskOf('b').Intercept(nullptr);
+  CHECK(fsyncs > 0);
+  CHECK(fsyncs < 20);
+}
+
 TEST_CASE("a follower that has crashed once rejoins the ISR without a delay", "[replication]") {
   ReplicaSet set;
   set.Isolate('c');
