@@ -40,6 +40,14 @@ struct CombinedErasures {
   }
 };
 
+ErasureRequest CompactionOf(const TopicState& topic) {
+  ErasureRequest request = {ErasureRequest::Kind::kCompact, topic.id()};
+  for (const auto& partition : topic.partitions()) {
+    request.offsets.push_back(partition->high_watermark());
+  }
+  return request;
+}
+
 }  // namespace
 
 absl::Status ReplicaErasures::Request(absl::Span<const ErasureRequest> requests) const {
@@ -57,11 +65,7 @@ absl::Status ReplicaErasures::Request(absl::Span<const ErasureRequest> requests)
 }
 
 absl::Status ReplicaErasures::Compact(const TopicState& topic) const {
-  ErasureRequest request = {ErasureRequest::Kind::kCompact, topic.id()};
-  for (const auto& partition : topic.partitions()) {
-    request.offsets.push_back(partition->high_watermark());
-  }
-  return Request({request});
+  return Request({CompactionOf(topic)});
 }
 
 absl::Status ReplicaErasures::Remove(const TopicState& topic,
@@ -90,11 +94,18 @@ int64_t ReplicaErasures::end() const {
 
 absl::Status ReplicaErasures::Execute(int64_t begin, int64_t end) const {
   EVENTLOG_ASSIGN_OR_RETURN(const auto topic, environment_.topics->Find(kErasuresTopic));
-  CombinedErasures requests = {begin, end};
-  EVENTLOG_RETURN_IF_ERROR(Replay(topic->partition(0).get(), end, &requests));
+  CombinedErasures combined = {begin, end};
+  EVENTLOG_RETURN_IF_ERROR(Replay(topic->partition(0).get(), end, &combined));
+  std::vector<ErasureRequest> requests;
+  requests.reserve(combined.by_topic.size());
+  for (auto& [topic_id, request] : combined.by_topic) requests.push_back(std::move(request));
+  return Execute(requests);
+}
+
+absl::Status ReplicaErasures::Execute(absl::Span<const ErasureRequest> requests) const {
   const Eraser::Intent intent(environment_.eraser);
   absl::Status status;
-  for (const auto& [topic_id, request] : requests.by_topic) status.Update(Execute(request));
+  for (const ErasureRequest& request : requests) status.Update(Execute(request));
   status.Update(environment_.eraser->Erase());
   return status;
 }
@@ -115,6 +126,17 @@ absl::Status ReplicaErasures::Execute(const ErasureRequest& request) const {
     }
   }
   return topic->CheckNotDeleted().ok() ? status : absl::OkStatus();
+}
+
+absl::Status ReplicaErasures::MeetDeadlines() const {
+  std::vector<ErasureRequest> requests;
+  for (const auto& [name, topic] : environment_.topics->all()) {
+    const TopicConfig config = topic->config();
+    if (config.max_compaction_lag_ms != kUnlimited && config.min_compaction_lag_ms == 0) {
+      requests.push_back(CompactionOf(*topic));
+    }
+  }
+  return requests.empty() ? absl::OkStatus() : Execute(requests);
 }
 
 absl::Status ReplicaErasures::DropRequests() const {

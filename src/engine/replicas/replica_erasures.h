@@ -53,12 +53,16 @@ class ReplicaErasures {
   // Executes the requests in [begin, end). The log must have all records that preceded them. After
   // an error, it still executes the other requests. Fails like Topic::Compact.
   absl::Status Execute(int64_t begin, int64_t end) const;
+  // Compacts the topics with max.compaction.lag.ms, unless they also have a minimum. Call it after
+  // a full copy, whose tombstones would otherwise count as new. Fails like Topic::Compact.
+  absl::Status MeetDeadlines() const;
   // Deletes the requests of a log that has been standalone since. A repair may have reused their
   // offsets for other records.
   absl::Status DropRequests() const;
 
  private:
   absl::Status Request(absl::Span<const ErasureRequest> requests) const;
+  absl::Status Execute(absl::Span<const ErasureRequest> requests) const;
   absl::Status Execute(const ErasureRequest& request) const;
 
   const ErasuresEnvironment environment_;

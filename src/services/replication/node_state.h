@@ -130,6 +130,7 @@ struct NodeState {
   // Whether the log is in a state that a leader has had, after its last recovery or full copy.
   bool has_caught_up ABSL_GUARDED_BY(mutex) = false;
   bool has_erased ABSL_GUARDED_BY(mutex) = false;  // it has executed its erasure requests since
+  bool has_copied ABSL_GUARDED_BY(mutex) = false;  // it has made a full copy since it was opened
   // The latest time at which this replica is known to have had all committed entries.
   absl::Duration fresh ABSL_GUARDED_BY(mutex) = -absl::InfiniteDuration();
 

@@ -58,6 +58,13 @@ void ReplicaEraser::Run() {
   Finish(*std::exchange(round_, std::nullopt), purged);
 }
 
+// A replica that was away while the leader met a compaction deadline always needs a full copy,
+// because the leader has purged its entries.
+bool ReplicaEraser::IsFirstAfterCopy() const {
+  MutexLock lock(&state_.mutex);
+  return state_.has_copied && !state_.has_erased;
+}
+
 ReplicaEraser::Round ReplicaEraser::Begin() {
   Round round;
   int64_t begin = 0;
@@ -70,6 +77,9 @@ ReplicaEraser::Round ReplicaEraser::Begin() {
   if (round.end > begin) {
     round.status =
         state_.UseLog([&] { return state_.engine->erasures().Execute(begin, *round.end); });
+  }
+  if (round.end.has_value() && IsFirstAfterCopy()) {
+    round.status.Update(state_.UseLog([&] { return state_.engine->erasures().MeetDeadlines(); }));
   }
   {
     MutexLock lock(&state_.mutex);

@@ -38,6 +38,7 @@ class ReplicaEraser {
 
   void Run() EVENTLOG_LOCKS(state_.mutex);
   std::optional<int64_t> EndOfRequests() const EVENTLOG_LOCKS(state_.mutex);
+  bool IsFirstAfterCopy() const EVENTLOG_LOCKS(state_.mutex);
   Round Begin() EVENTLOG_LOCKS(state_.mutex);
   absl::Status Purge(const EntryId& last, const EntryId& applied) EVENTLOG_LOCKS(state_.mutex);
   void Finish(const Round& round, const absl::Status& purged) EVENTLOG_LOCKS(state_.mutex);

@@ -138,6 +138,7 @@ absl::Status ReplicaFollower::TakeCopy(std::string_view bytes) {
   copy_.reset();
   state_.notes.base = state_.notes.applied = base;
   state_.notes.copies = false;
+  state_.has_copied = true;
   if (const absl::Status begun = state_.store->Reset(state_.notes); !begun.ok()) {
     state_.FailStore(begun);
     return begun;

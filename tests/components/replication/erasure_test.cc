@@ -133,6 +133,18 @@ TEST_CASE("every replica erases a value by its deadline", "[replication]") {
   set.CheckErased("abcd");
 }
 
+TEST_CASE("a replica that has missed a compaction deadline erases the value when it returns",
+          "[replication]") {
+  Secrets set(Method::kDeadline);
+  set.Kill("c");
+  REQUIRE(set.Erase().ok());
+  set.Run(kDeadline + absl::Seconds(2));
+  set.CheckErased("ab");
+  set.Start('c');
+  set.Run(kDeadline / 10);
+  set.CheckErased("c");
+}
+
 TEST_CASE("a replica that was offline erases the value before it is in sync again",
           "[replication]") {
   Secrets set(AnyCall());
