@@ -50,6 +50,8 @@ class Replicas {
   // Returns the epoch if this replica accepts writes, and otherwise 0.
   virtual int64_t Term() const = 0;
   virtual ReplicaSetDescription Describe() const = 0;
+  // Whether this is a fixed leader without an address, which no replica can follow.
+  virtual bool IsAlone() const = 0;
 
   // Called when the log begins an erasure. This replica then also erases its stored entries.
   virtual void OnErasure() = 0;

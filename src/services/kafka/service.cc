@@ -9,7 +9,6 @@
 #include "catalog/topic_config.h"
 #include "engine/call.h"
 #include "engine/offsets/group_offsets.h"
-#include "fmt/format.h"
 #include "kafka/http/events.h"
 #include "kafka/http/json.h"
 #include "kafka/http/metrics.h"
@@ -66,14 +65,10 @@ absl::Status CheckServerOptions(const KafkaServerOptions& options) {
   return absl::OkStatus();
 }
 
-// No replica can follow a leader without an address, so its server is a single broker.
+// The server of a replica that is alone is a single broker.
 const internal::Replicas* ReplicasToList(const internal::Engine& engine) {
   const internal::Replicas* const replicas = engine.replicator().replicas();
-  if (replicas == nullptr) return nullptr;
-  const ReplicaSetDescription set = replicas->Describe();
-  const bool is_alone = set.replicas.size() == 1 && set.replicas[0].is_leader &&
-                        set.replicas[0].name == fmt::format("{:016x}", set.self);
-  return is_alone ? nullptr : replicas;
+  return replicas == nullptr || replicas->IsAlone() ? nullptr : replicas;
 }
 
 // Only the owner of a shared log can serve it. The caller must hold a Call.

@@ -39,6 +39,10 @@ class ReplicaNode final : public Replicas, public std::enable_shared_from_this<R
   bool AreAllInSync() const override;
   int64_t Term() const override;
   ReplicaSetDescription Describe() const override;
+  bool IsAlone() const override {
+    const ReplicaOptions& options = state_.options;
+    return options.address.empty() && options.leader.empty() && options.coordinator == nullptr;
+  }
   void OnErasure() override { eraser_.OnErasure(); }
   absl::Status AwaitErasure(int64_t end) override { return eraser_.AwaitErasure(end); }
   void SetServer(ReplicaServer server) override { forwarder_.SetServer(std::move(server)); }

@@ -35,6 +35,7 @@ class Changes final : public internal::Replicas {
   bool AreAllInSync() const override { return true; }
   int64_t Term() const override { return 1; }
   ReplicaSetDescription Describe() const override { return {}; }
+  bool IsAlone() const override { return false; }
   void OnErasure() override {}
   absl::Status AwaitErasure(int64_t end) override {
     if (end <= erased) return absl::OkStatus();
