@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares connectors with Kafka Connect and Debezium, and prints a table for docs/reference/performance.md.
 
-    ./dev build && ./dev setup servers && benchmarks/connect/compare.py
+    ./dev build && ./dev setup servers && benchmarks/servers/compare.py
 
 `outbox` reads a PostgreSQL outbox, and the others capture the changes of a table. Each run starts with new
 servers and an empty database. The connector has run before, and was stopped while the events were added.

@@ -1,10 +1,10 @@
 """The two database-to-topic pipelines that compare.py measures."""
 
-import subprocess
 from abc import ABC, abstractmethod
 from pathlib import Path
 
 from databases import Database
+from kafka_broker import JAVA, KafkaBroker, write_properties
 from processes import Process, free_port
 
 HERE = Path(__file__).resolve().parent
@@ -12,10 +12,6 @@ BUILD = HERE.parent.parent / "build"
 EVENTLOG = BUILD / "bin/eventlog"
 LIBRARIES = BUILD / "connect-libraries"  # the dependencies in pom.xml
 CLASSES = ["-cp", f"{LIBRARIES}/*"]
-
-# The JVM options of Kafka's own start scripts.
-JAVA = ["java", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35"]
-JAVA += ["-XX:+ExplicitGCInvokesConcurrent"]
 
 
 class Side(ABC):
@@ -56,16 +52,8 @@ class Debezium(Side):
 
     def __init__(self, folder: Path, database: Database) -> None:
         super().__init__(folder, database)
-        controller = free_port()
-        broker = {
-            "process.roles": "broker,controller",
-            "node.id": 1,
-            "controller.quorum.voters": f"1@127.0.0.1:{controller}",
-            "listeners": f"PLAINTEXT://127.0.0.1:{self.port},CONTROLLER://127.0.0.1:{controller}",
-            "controller.listener.names": "CONTROLLER",
-            "log.dirs": folder / "kafka",
-            "offsets.topic.replication.factor": 1,
-        }
+        configs = {"offsets.topic.replication.factor": 1}
+        self.broker = KafkaBroker(folder, LIBRARIES, 1, self.port, {1: free_port()}, configs)
         worker = {
             "bootstrap.servers": f"127.0.0.1:{self.port}",
             "key.converter": database.converter,
@@ -82,15 +70,11 @@ class Debezium(Side):
             "database.port": database.port,
         }
         connector |= database.connector(self.port)
-        for name, properties in {"broker": broker, "worker": worker, "connector": connector}.items():
-            lines = [f"{key}={value}\n" for key, value in properties.items()]
-            (folder / f"{name}.properties").write_text("".join(lines))
-        format_log = ["java", *CLASSES, "kafka.tools.StorageTool", "format", "-t", "AAAAAAAAQACAAAAAAAAAAA", "-c"]
-        subprocess.run([*format_log, folder / "broker.properties"], check=True, capture_output=True)
+        write_properties(folder / "worker.properties", worker)
+        write_properties(folder / "connector.properties", connector)
 
     def start(self) -> None:
-        broker = [*JAVA, "-Xms1G", "-Xmx1G", *CLASSES, "kafka.Kafka", self.folder / "broker.properties"]
-        self.processes = [Process(self.folder / "broker.log", broker)]
+        self.processes = [self.broker.start()]
         self.processes[0].await_port(self.port)
         worker = [*JAVA, "-Xms256M", "-Xmx2G", *CLASSES, "org.apache.kafka.connect.cli.ConnectStandalone"]
         files = [self.folder / "worker.properties", self.folder / "connector.properties"]
