@@ -29,6 +29,8 @@ class ArenaChunk {
   // their end position in the chunk. Returns false if the file cannot take them, usually because
   // the disk is full. The chunk then keeps its earlier records, and accepts no more.
   [[nodiscard]] virtual bool Publish(std::size_t end) = 0;
+  // Starts to load the memory that a record at this position will be written to.
+  virtual void Prefetch(std::size_t position) const = 0;
 
  protected:
   ArenaChunk(char* bytes, std::size_t capacity) : bytes_(bytes), capacity_(capacity) {}

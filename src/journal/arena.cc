@@ -63,6 +63,7 @@ class Arena::Chunk final : public ArenaChunk {
     return has_header_ &&
            mapped_->Publish(slot, std::exchange(published_, end), end, PublishedWord(end, chain()));
   }
+  void Prefetch(std::size_t position) const override { mapped_->Prefetch(slot, position); }
 
   const std::size_t file;
   const std::size_t slot;

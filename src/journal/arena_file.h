@@ -47,6 +47,14 @@ class ArenaFile {
     PublishedOf(unit).store(published, std::memory_order_release);
     return true;
   }
+  // See ArenaChunk.
+  void Prefetch(std::size_t unit, std::size_t position) const {
+    for (const char* const record : {CopyOf(unit) + position, RecordsOf(unit) + position}) {
+      __builtin_prefetch(record, /*rw=*/1);
+      PrefetchAfter(record);
+    }
+    __builtin_prefetch(SlotOf(unit), /*rw=*/1);
+  }
 
   // Unpublishes the chunk that starts at `unit`, if any, and then zeroes that unit. Returns whether
   // it had any nonzero byte.
