@@ -25,15 +25,15 @@ struct Release {
   bool has_jobs_and_keys = true;
   bool has_backup = true;
   bool has_store = true;
-  bool has_replicas = false;
+  bool has_replicas = true;
 };
 
 // Fills `root` with the data of each release in turn, and last with that of this version.
 Release UnpackEach(const TempDir& root) {
   Release release = GENERATE(
-      Release{"a8da38e", false, false, false}, Release{"3832aef", true, false, false},
+      Release{"a8da38e", false, false, false, false}, Release{"3832aef", true, false, false},
       Release{"022beb8", true, true, false}, Release{"4c7c82a", true, true, false},
-      Release{"0381d7a"}, Release{"0.2.0"}, Release{.name = "this version", .has_replicas = true});
+      Release{"0381d7a"}, Release{"0.2.0"}, Release{"this version"});
   const std::string archive = SourcePath("tests/support/golden/releases/" + release.name + ".tgz");
   const std::string command = release.name == "this version"
                                   ? "'" + BuiltPath("tests/released_data_writer") + "'"
@@ -114,8 +114,7 @@ Replica OpenReplica(FaultNetwork* network, const TempDir& root, const std::strin
   return Must(Replica::Open({.directory = root / name}, options));
 }
 
-TEST_CASE("the replicas of every release that has kept some open whole, and can fail over",
-          "[released_data]") {
+TEST_CASE("the replicas of every release open whole, and can fail over", "[released_data]") {
   const TempDir root;
   const Release release = UnpackEach(root);
   INFO(release.name);
