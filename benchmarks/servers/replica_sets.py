@@ -12,7 +12,6 @@ import json
 import signal
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
@@ -26,7 +25,8 @@ BUILD = Path(__file__).resolve().parent.parent.parent / "build"
 KAFKA = Path.home() / ".cache/eventlog/kafka-4.4.0/libs"
 PARTITIONS = 12
 # The number of partitions that receive records, and the most records in a batch.
-WORKLOADS = [(1, 10_000), (PARTITIONS, 10_000), (1, 100), (PARTITIONS, 100), (1, 1), (PARTITIONS, 1)]
+WORKLOADS = [(PARTITIONS, 1), (PARTITIONS, 100), (PARTITIONS, 10_000), (1, 10_000)]
+WARM_UP_SECONDS = 60  # for Kafka's JIT compiler
 SECONDS = 3
 RUNS = 3
 
@@ -69,9 +69,15 @@ class Client:
         partitions = json.loads(listed.stdout)["topics"][0]["partitions"] if listed.returncode == 0 else []
         return [len(partition["isrs"]) for partition in partitions] == [3] * PARTITIONS
 
+    def warm_up(self, seconds: float) -> None:
+        end = time.monotonic() + seconds
+        while time.monotonic() < end:
+            for partitions, batch in WORKLOADS:
+                self._produce(partitions, batch, min(1000 * batch, 100_000))
+
     def rate(self, partitions: int, batch: int) -> float:
-        """Returns the median in records/s. The shorter runs that find the number of records are the warm-up."""
-        count = 1000
+        """Returns the median in records/s, of runs that each take at least SECONDS."""
+        count = min(1000 * batch, 100_000)
         while (seconds := self._produce(partitions, batch, count)) < SECONDS:
             count = int(count * min(4, 1.3 * SECONDS / seconds))
         rate = count / statistics.median(self._produce(partitions, batch, count) for _ in range(RUNS))
@@ -107,10 +113,9 @@ def measure(cluster: Cluster) -> Iterator[float]:
             if time.monotonic() > deadline:
                 raise RuntimeError("the cluster has not started")
             time.sleep(1)
+        client.warm_up(0 if cluster is eventlog else WARM_UP_SECONDS)
         for workload in WORKLOADS:
-            rate = client.rate(*workload)
-            print(workload, round(rate), file=sys.stderr)
-            yield rate
+            yield client.rate(*workload)
 
 
 def main() -> None:
