@@ -121,7 +121,8 @@ def measure(cluster: Cluster) -> Iterator[float]:
 def main() -> None:
     clusters: list[Cluster] = [eventlog, partial(kafka, fsyncs=True), partial(kafka, fsyncs=False)]
     columns = [list(measure(cluster)) for cluster in clusters]
-    print("| Partitions | Batch | eventlog | Kafka, `flush.messages=1` | Kafka, no fsync |\n|--:|--:|--:|--:|--:|")
+    print("| Partitions | Records per batch | eventlog | Kafka, `flush.messages=1` | Kafka, no fsync |")
+    print("|--:|--:|--:|--:|--:|")
     for workload, *rates in zip(WORKLOADS, *columns, strict=True):
         print("".join(f"| {round(float(f'{number:.3g}')):,} " for number in (*workload, *rates)) + "|")
 
