@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "format/record.h"
+#include "journal/journal.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -89,6 +90,30 @@ absl::Status ReplicaCopy::AppendStored(std::string_view batches) {
     end = header.next_offset();
   }
   return sealed.empty() ? absl::OkStatus() : WriteStored(sealed, bytes);
+}
+
+// With both fsyncs, a power loss leaves a prefix of the leader's changes, as the journal does.
+absl::Status ReplicaCopy::AppendBatch(const EncodedBatch& batch, const LogMoment& now) {
+  Journal* const journal = partition_.environment_.journal;
+  EVENTLOG_RETURN_IF_ERROR(journal->NoteWatermarks(partition_.bypass_.get()));  // R22
+  EVENTLOG_RETURN_IF_ERROR(journal->SyncAndMark().status());
+  Appended appended;
+  const absl::Status ready = partition_.LockForBulk();
+  if (ready.ok()) {
+    partition_.leader_epoch_.store(batch.header.leader_epoch);
+    appended = partition_.AddEncoded(batch, OpenBatch::Route::kBulk, now);
+    partition_.BeginBulk();
+  }
+  partition_.mutex_.Unlock();
+  EVENTLOG_RETURN_IF_ERROR(ready);
+  MutexLock segment_lock(&partition_.segment_mutex_);
+  EVENTLOG_RETURN_IF_ERROR(partition_.WriteBulk(appended.end_offset));
+  if (appended.IsRolledBack()) return appended.rollback->why();
+  const absl::Status synced = partition_.segments_.Sync();
+  if (!synced.ok()) return partition_.PoisonSegment(synced);
+  MutexLock lock(&partition_.mutex_);
+  partition_.atomic_.bypassed = false;
+  return absl::OkStatus();
 }
 
 absl::Status ReplicaCopy::WriteStored(const std::vector<SealedBatch>& batches, int64_t bytes) {

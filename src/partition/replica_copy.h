@@ -1,5 +1,4 @@
-// Appends batches that were read from another replica's segments, so that a lagging follower can
-// catch up.
+// Writes another replica's batches directly to the segments of a follower.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +24,9 @@ class ReplicaCopy {
   // partition already has. The records are visible immediately, and durable after the next
   // checkpoint. Returns DataLoss (kCorruptData) or the errors of Partition::SealAll.
   absl::Status AppendStored(std::string_view batches);
+  // Appends a batch from the leader's journal as a bulk write. The batch and all changes that the
+  // log has applied before it are durable when this returns. Fails like an append.
+  absl::Status AppendBatch(const EncodedBatch& batch, const LogMoment& now);
   // Truncates *batches, a sequence of batches in segment format, before the first batch that begins
   // at or above `offset`. Returns the end offset of the remaining batches, or DataLoss
   // (kCorruptData).

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <variant>
 
@@ -12,56 +13,59 @@
 #include "engine/topics/topic_state.h"
 #include "fmt/format.h"
 #include "partition/atomic_write.h"
+#include "partition/replica_copy.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
 // The records of one partition in a journal group from the leader.
 struct LeaderRecords {
+  // One batch of a Kafka client, or consecutive other records.
+  struct Run {
+    std::optional<EncodedBatch> batch = {};
+    std::vector<ProducerRecord> records = {};
+  };
+
   std::shared_ptr<TopicState> topic;
-  std::vector<ProducerRecord> records;
-  // The batches of Kafka clients among them, by the index of their first record.
-  std::map<std::size_t, EncodedBatch> batches;
+  std::shared_ptr<Partition> partition;
+  std::vector<Run> runs;
+  int64_t end_offset = 0;  // of the partition, once it has the runs
   int32_t leader_epoch = 0;
 };
 
-// Adds one part for each batch of a Kafka client, and one for each run of other records.
-void AddParts(const LeaderRecords& from, int32_t partition, std::vector<WritePart>* parts) {
-  for (std::size_t at = 0; at < from.records.size(); at += parts->back().records.size()) {
-    const auto next = from.batches.lower_bound(at);
-    const std::size_t plain = (next == from.batches.end() ? from.records.size() : next->first) - at;
-    const EncodedBatch* const encoded = plain == 0 ? &next->second : nullptr;
-    const auto count = plain == 0 ? static_cast<std::size_t>(encoded->header.record_count) : plain;
-    parts->push_back({.partition = from.topic->partition(partition),
-                      .records = absl::MakeSpan(from.records).subspan(at, count),
-                      .leader_epoch = from.leader_epoch,
-                      .encoded = encoded});
-  }
-}
-
-// Decodes the frame's records into *to, skipping those below `end_offset`, which the partition
-// already has.
-absl::Status AddNew(const JournalFrame& frame, int64_t end_offset, LeaderRecords* to) {
-  if (frame.first_offset > end_offset) {
+// Adds the frame's records to *to, except for those that the partition already has.
+absl::Status AddNew(const JournalFrame& frame, LeaderRecords* to) {
+  const int64_t known_end = to->end_offset;
+  if (frame.first_offset > known_end) {
     return MakeError(ErrorReason::kDurableDataMissing,
                      fmt::format("topic {}: the leader's records continue at offset {}, but this "
                                  "replica ends at offset {}",
-                                 *to->topic->name(), frame.first_offset, end_offset));
+                                 *to->topic->name(), frame.first_offset, known_end));
   }
-  if (auto batch = BatchOfFrame(frame); batch.has_value() && frame.first_offset == end_offset) {
-    to->batches.emplace(to->records.size(), *std::move(batch));
+  if (frame.end_offset() <= known_end) return absl::OkStatus();
+  to->end_offset = frame.end_offset();
+  to->leader_epoch = frame.leader_epoch;
+  if (auto batch = BatchOfFrame(frame); batch.has_value() && frame.first_offset == known_end) {
+    to->runs.push_back({.batch = std::move(batch)});
+    return absl::OkStatus();
   }
+  if (to->runs.empty() || to->runs.back().batch.has_value()) to->runs.emplace_back();
   std::string_view left = frame.records;
   for (int64_t offset = frame.first_offset; offset < frame.end_offset(); ++offset) {
     EncodedRecord encoded;
     EVENTLOG_RETURN_IF_ERROR(DecodeRecord(&left, &encoded));
-    if (offset < end_offset) continue;
-    ProducerRecord& record = to->records.emplace_back(ToProducerRecord(encoded));
+    if (offset < known_end) continue;
+    ProducerRecord& record = to->runs.back().records.emplace_back(ToProducerRecord(encoded));
     record.timestamp =
         absl::FromUnixMillis(TimestampAt(frame.base_timestamp_ms, encoded.timestamp_delta_ms));
   }
-  to->leader_epoch = frame.leader_epoch;
   return absl::OkStatus();
+}
+
+// A single batch is atomic without the journal.
+bool IsOneLargeBatch(const std::vector<WritePart>& parts) {
+  return parts.size() == 1 && parts.front().encoded != nullptr &&
+         parts.front().encoded->records.size() >= Partition::kBulkBytes;
 }
 
 }  // namespace
@@ -107,15 +111,28 @@ absl::Status ReplicaApplier::Apply(const std::vector<JournalFrame>& frames) cons
     LeaderRecords& to = records[{frame.topic_id, frame.partition}];
     if (to.topic == nullptr) to.topic = environment_.topics->ById(frame.topic_id);
     if (to.topic == nullptr) continue;  // a later change has deleted the topic
-    EVENTLOG_ASSIGN_OR_RETURN(const auto partition, to.topic->FindPartition(frame.partition));
-    const int64_t end_offset =
-        partition->high_watermark() + static_cast<int64_t>(to.records.size());
-    EVENTLOG_RETURN_IF_ERROR(AddNew(frame, end_offset, &to));
+    if (to.partition == nullptr) {
+      EVENTLOG_RETURN_IF_ERROR(to.topic->FindPartition(frame.partition).status());
+      to.partition = to.topic->partition(frame.partition);
+      to.end_offset = to.partition->high_watermark();
+    }
+    EVENTLOG_RETURN_IF_ERROR(AddNew(frame, &to));
   }
   std::vector<WritePart> parts;
-  for (const auto& [key, each] : records) AddParts(each, key.second, &parts);
+  for (const auto& [key, each] : records) {
+    for (const LeaderRecords::Run& run : each.runs) {
+      parts.push_back({.partition = each.partition,
+                       .records = run.records,
+                       .leader_epoch = each.leader_epoch,
+                       .encoded = run.batch.has_value() ? &*run.batch : nullptr});
+    }
+  }
   if (parts.empty()) return absl::OkStatus();
   EVENTLOG_RETURN_IF_ERROR(environment_.tasks->BeforeAppend());
+  if (IsOneLargeBatch(parts)) {
+    return ReplicaCopy(parts.front().partition.get())
+        .AppendBatch(*parts.front().encoded, environment_.time->Now());
+  }
   const auto write =
       std::make_shared<AtomicWrite>(std::move(parts), environment_.time->Now(), /*sync=*/false);
   EVENTLOG_RETURN_IF_ERROR(write->Run(environment_.storage->journal()));

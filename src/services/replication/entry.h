@@ -4,8 +4,12 @@
 #pragma once
 
 #include <compare>
+#include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include "base/bytes.h"
 
@@ -30,9 +34,30 @@ inline EntryId ReadEntryId(ByteReader* reader) {
   return {epoch, reader->Read<int64_t>()};
 }
 
+// An encoded change, which is opaque to the protocol. Copies share the bytes.
+class EntryBody {
+ public:
+  EntryBody() = default;
+  explicit EntryBody(std::string bytes)
+      : owner_(std::make_shared<const std::string>(std::move(bytes))), bytes_(*owner_) {}
+
+  std::string_view bytes() const { return bytes_; }
+  std::size_t size() const { return bytes_.size(); }
+  EntryBody Slice(std::size_t begin, std::size_t max_bytes) const {
+    EntryBody slice = *this;
+    slice.bytes_ = bytes_.substr(begin, max_bytes);
+    return slice;
+  }
+  friend bool operator==(const EntryBody& a, const EntryBody& b) { return a.bytes_ == b.bytes_; }
+
+ private:
+  std::shared_ptr<const std::string> owner_;
+  std::string_view bytes_;
+};
+
 struct ReplicatedEntry {
   EntryId name = {};
-  std::string body = {};  // the encoded change, opaque to the protocol
+  EntryBody body = {};
   friend bool operator==(const ReplicatedEntry&, const ReplicatedEntry&) = default;
 };
 

@@ -50,7 +50,7 @@ std::string EncodeEntry(const JournalWrite& write, const EntryId& committed) {
   AppendLe(&bytes, kEntryVersion);
   for (const EntryId& name : {write.after, write.entry.name, committed})
     AppendEntryId(&bytes, name);
-  bytes.append(write.entry.body);
+  bytes.append(write.entry.body.bytes());
   return bytes;
 }
 
@@ -78,7 +78,7 @@ struct WrittenEntries {
     if (entry.write.after >= entry.write.entry.name) {
       return Corrupt("replicated entry", "its ID is not greater than that of its predecessor");
     }
-    entry.write.entry.body = reader.ReadBytes(reader.remaining());
+    entry.write.entry.body = EntryBody(std::string(reader.ReadBytes(reader.remaining())));
     entry.offset = offset;
     return absl::OkStatus();
   }

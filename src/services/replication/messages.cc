@@ -175,14 +175,16 @@ std::string Encode(const Pull& pull) {
 }
 
 std::string Encode(const PullResponse& response) {
-  Writer writer(Kind::kPullResponse);
+  std::size_t bytes = sizeof response;
+  for (const ReplicatedEntry& entry : response.entries) bytes += sizeof entry + entry.body.size();
+  Writer writer(Kind::kPullResponse, bytes);
   writer.Number(response.epoch);
   writer.Name(response.committed);
   writer.Name(response.after);
   writer.Number(static_cast<uint32_t>(response.entries.size()));
   for (const ReplicatedEntry& entry : response.entries) {
     writer.Name(entry.name);
-    writer.Text(entry.body);
+    writer.Text(entry.body.bytes());
   }
   writer.Number(response.part_begin);
   writer.Number(response.part_left);
@@ -391,7 +393,7 @@ absl::StatusOr<PullResponse> DecodePullResponse(std::string_view bytes) {
   response.entries.resize(ReadCount(&reader, kMinEntryBytes));
   for (ReplicatedEntry& entry : response.entries) {
     entry.name = ReadEntryId(&reader);
-    entry.body = reader.ReadString();
+    entry.body = EntryBody(std::string(reader.ReadString()));
     names.push_back(entry.name);
   }
   response.part_begin = reader.Read<uint64_t>();

@@ -41,7 +41,7 @@ void ReplicaFollower::TakeResponse() {
   const absl::Duration now = state_.clock->Monotonic();
   if (bytes->ok()) {
     responded_ = now;
-    expects_large_response_ = (*bytes)->size() > ReplicaProtocol::kMaxResponseBytes / 8;
+    expects_large_response_ = (*bytes)->size() > ReplicaProtocol::kMaxResponseBytes / 16;
   }
   if (taken.ok()) return;
   next_pull_ = now + kReplicaRetry;
@@ -167,14 +167,14 @@ void ReplicaFollower::ApplyCommitted() {
         return;
       }
       entry = *next;
-      is_applied =
-          RepetitionOf(entry.body) == Repetition::kOldConfigs && entry.name <= state_.notes.topics;
+      is_applied = RepetitionOf(entry.body.bytes()) == Repetition::kOldConfigs &&
+                   entry.name <= state_.notes.topics;
     }
     const absl::Status applied = state_.UseLog([&] {
       if (is_applied) return absl::OkStatus();
       return entry.name.number == 0
                  ? state_.engine->applier().BeginEpoch(static_cast<int32_t>(entry.name.epoch))
-                 : state_.engine->applier().Apply(entry.body);
+                 : state_.engine->applier().Apply(entry.body.bytes());
     });
     MutexLock lock(&state_.mutex);
     if (!applied.ok()) {
@@ -187,7 +187,7 @@ void ReplicaFollower::ApplyCommitted() {
       return;
     }
     state_.applied = entry.name;
-    if (!is_applied) state_.NoteApplied(state_.applied, RepetitionOf(entry.body));
+    if (!is_applied) state_.NoteApplied(state_.applied, RepetitionOf(entry.body.bytes()));
   }
 }
 

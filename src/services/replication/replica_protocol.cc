@@ -160,7 +160,7 @@ void ReplicaProtocol::Resign() {
 EntryId ReplicaProtocol::Append(std::string body) {
   EVENTLOG_ASSERT(leads());
   const EntryId name = {epoch_, chain_.last().number + 1};
-  Write({name, std::move(body)});
+  Write({name, EntryBody(std::move(body))});
   return name;
 }
 
@@ -197,7 +197,7 @@ void ReplicaProtocol::SliceToPart(const Pull& pull, PullResponse* response) {
   if (entry.body.size() <= kMaxResponseBytes) return;
   const uint64_t size = entry.body.size();
   response->part_begin = pull.part == entry.name ? std::min(pull.part_bytes, size) : 0;
-  entry.body = entry.body.substr(response->part_begin, kMaxResponseBytes);
+  entry.body = entry.body.Slice(response->part_begin, kMaxResponseBytes);
   response->part_left = size - response->part_begin - entry.body.size();
 }
 
@@ -235,16 +235,16 @@ std::optional<PullResponse> ReplicaProtocol::OnPull(const Pull& pull) {
 // --- follower role
 
 Pull ReplicaProtocol::MakePull() const {
-  return {id_, synced(), committed_, chain_.EpochEnds(committed_), part_.name, part_.body.size()};
+  return {id_, synced(), committed_, chain_.EpochEnds(committed_), part_of_, part_.size()};
 }
 
 bool ReplicaProtocol::TakePart(const PullResponse& response, ReplicatedEntry* whole) {
   const ReplicatedEntry& entry = response.entries.front();
-  if (part_.name != entry.name) part_ = {entry.name, {}};
-  if (part_.body.size() != response.part_begin) return false;  // duplicate part
-  part_.body += entry.body;
+  if (std::exchange(part_of_, entry.name) != entry.name) part_.clear();
+  if (part_.size() != response.part_begin) return false;  // duplicate part
+  part_ += entry.body.bytes();
   if (response.part_left > 0) return false;
-  *whole = std::exchange(part_, ReplicatedEntry());
+  *whole = {std::exchange(part_of_, {}), EntryBody(std::exchange(part_, {}))};
   return true;
 }
 

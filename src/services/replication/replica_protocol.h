@@ -47,7 +47,8 @@ struct JournalWrite {
 // Not thread-safe.
 class ReplicaProtocol {
  public:
-  static constexpr std::size_t kMaxResponseBytes = 512 << 10;
+  // Within the limit of a Transport, and enough for a full batch of librdkafka.
+  static constexpr std::size_t kMaxResponseBytes = 1000 << 10;
   // Commits start to wait for a replica that is joining the ISR once it is at most this many
   // entries behind the leader.
   static constexpr int64_t kMaxJoiningLag = 1000;
@@ -153,7 +154,9 @@ class ReplicaProtocol {
   std::map<ReplicaId, int64_t> confirmed_before_;  // confirmed_ at the last AwaitJoining
   // A replica that is joining the ISR, and that commits already wait for. 0 if there is none.
   ReplicaId joining_ = 0;
-  ReplicatedEntry part_;  // follower only: the received prefix of a large entry
+  // On a follower: the large entry that it is receiving, and the prefix that has arrived.
+  EntryId part_of_;
+  std::string part_;
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -13,7 +13,7 @@ using internal::ReplicatedEntry;
 
 EntryChain ChainOf(const std::vector<EntryId>& names) {
   EntryChain chain;
-  for (const EntryId& name : names) chain.Append({name, "body"});
+  for (const EntryId& name : names) chain.Append({name, internal::EntryBody("body")});
   return chain;
 }
 
@@ -35,9 +35,11 @@ TEST_CASE("EntryChain looks up entries, predecessors and epoch ends by ID", "[re
 TEST_CASE("EntryChain returns entries up to a size limit, but always at least one",
           "[replication]") {
   const EntryChain chain = ChainOf({{1, 0}, {1, 1}, {1, 2}});
-  CHECK(chain.EntriesAfter({}, 0) == std::vector<ReplicatedEntry>{{{1, 0}, "body"}});
+  CHECK(chain.EntriesAfter({}, 0) ==
+        std::vector<ReplicatedEntry>{{{1, 0}, internal::EntryBody("body")}});
   CHECK(chain.EntriesAfter({}, 2 * (sizeof(ReplicatedEntry) + 4)).size() == 2);
-  CHECK(chain.EntriesAfter({1, 1}, SIZE_MAX) == std::vector<ReplicatedEntry>{{{1, 2}, "body"}});
+  CHECK(chain.EntriesAfter({1, 1}, SIZE_MAX) ==
+        std::vector<ReplicatedEntry>{{{1, 2}, internal::EntryBody("body")}});
   CHECK(chain.EntriesAfter({1, 2}, SIZE_MAX).empty());
 }
 

@@ -18,7 +18,8 @@ using internal::ReplicaProtocol;
 struct Follower {
   void Take(int64_t epoch, const EntryId& after, const std::vector<EntryId>& names) {
     PullResponse response = {epoch, {}, after, {}};
-    for (const EntryId& name : names) response.entries.push_back({name, "body"});
+    for (const EntryId& name : names)
+      response.entries.push_back({name, internal::EntryBody("body")});
     protocol.OnResponse(response);
   }
   ReplicaProtocol protocol{2, EntryChain(), EntryId()};

@@ -1,6 +1,7 @@
 // Tests that applying a leader's committed changes produces an identical log on a follower.
 #include "engine/replicas/replicas.h"
 
+#include <algorithm>
 #include <random>
 
 #include "base/error.h"
@@ -12,6 +13,8 @@
 #include "eventlog/eventlog.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "fmt/format.h"
+#include "format/record.h"
+#include "journal/journal.h"
 #include "partition/replica_copy.h"
 #include "support/catch.h"
 #include "support/polling.h"
@@ -177,6 +180,49 @@ TEST_CASE("a follower that applies the leader's changes has an identical log",
   follower.CatchUp(changes);
   CHECK(Contents(&follower.log) == Contents(&leader.log));
   CHECK(none.all.empty());
+}
+
+// Appends one record as an idempotent Kafka producer does.
+void AppendClientBatch(Replica* leader, const std::string& topic, int32_t sequence,
+                       const std::string& value) {
+  const ProducerRecord record = {.value = value};
+  std::string records(internal::EncodedRecordBytes(record, 0, 0), '\0');
+  internal::EncodeRecord(records.data(), record, 0, 0);
+  const internal::BatchHeader header = {
+      .writer = {7, 0}, .base_sequence = sequence, .record_count = 1};
+  const auto state = Must(leader->engine->topics().Find(topic));
+  Must(leader->engine->appender().AppendEncoded(*state, 0, {.header = header, .records = records},
+                                                leader->engine->log_time().Now()));
+}
+
+TEST_CASE("a follower journals no large batch, and a power loss leaves a prefix of the changes",
+          "[engine][promise:same-log]") {
+  Changes changes;
+  Replica leader(&changes);
+  leader.engine->applier().SetFollows(false);
+  Topic small = Must(leader.log.OpenTopic("small"));
+  Must(leader.log.OpenTopic("large"));
+  const std::string value(internal::Partition::kBulkBytes, 'x');
+  const int cut_after = GENERATE(range(1, 13));
+  std::vector<std::string> states = {Contents(&leader.log)};
+  for (int step = 0, sequence = 0; step < cut_after; ++step) {
+    if (step % 4 == 0) {
+      Must(small.Append({.value = "v"}));
+    } else {
+      AppendClientBatch(&leader, "large", sequence++, step % 4 == 2 ? "v" : value);
+    }
+    states.push_back(Contents(&leader.log));
+  }
+  Changes none;
+  Replica follower(&none);
+  follower.CatchUp(changes);
+  CHECK(follower.engine->journal()->files().live_bytes() < std::ssize(value));
+  follower.disk.CutPower();
+  follower.log = Log();
+  follower.Open();
+  CHECK(std::ranges::count(states, Contents(&follower.log)) == 1);
+  follower.CatchUp(changes);
+  CHECK((Contents(&follower.log) == states.back()));
 }
 
 // Copies the records that the follower lacks, one batch at a time.
