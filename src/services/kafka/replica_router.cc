@@ -17,6 +17,7 @@ namespace eventlog::inline v1::kafka {
 namespace {
 
 constexpr absl::Duration kDiscoveryTimeout = absl::Seconds(2);
+constexpr absl::Duration kLongestStart = absl::Seconds(2);  // from an election to the first write
 constexpr absl::Duration kLongestFailover = absl::Seconds(15);
 constexpr absl::Duration kAdminTimeout = absl::Seconds(20);  // below that of clients
 
@@ -91,6 +92,7 @@ void ReplicaRouter::Start(std::vector<std::string> addresses, bool has_logins) {
 void ReplicaRouter::Stop() {
   mailbox_->Close();
   forwarded_.clear();
+  held_.clear();
   if (const internal::Call call(engine_); call.status().ok()) replicas_->SetServer({});
 }
 
@@ -100,6 +102,14 @@ void ReplicaRouter::Disconnect(uint64_t connection) {
 }
 
 void ReplicaRouter::Route(Exchange exchange) {
+  Route(std::move(exchange), Clock::System()->Monotonic() + kLongestStart);
+}
+
+void ReplicaRouter::Route(Exchange exchange, absl::Duration deadline) {
+  // Other members name a leader before it accepts writes. A refusal would cost the connection.
+  const bool is_early = exchange.api().key == api::kProduce.key && replicas_->Term() == 0 &&
+                        IsElected() && Clock::System()->Monotonic() < deadline;
+  if (is_early) return Hold(std::move(exchange), deadline);
   const int64_t term = replicas_->Term();
   if (std::exchange(term_, term) != term) server_.change_role(term != 0);
   if (term == 0) return RouteOnFollower(std::move(exchange));
@@ -108,6 +118,22 @@ void ReplicaRouter::Route(Exchange exchange) {
                             exchange.api().key == api::kProduce.key &&
                             refused_producers_.contains(exchange.peer().connection);
   may_overtake ? exchange.Close() : server_.serve(std::move(exchange));
+}
+
+// The connection's later requests wait, because the server does not read them.
+void ReplicaRouter::Hold(Exchange exchange, absl::Duration deadline) {
+  const uint64_t connection = exchange.peer().connection;
+  auto timer = loop_->After(absl::Milliseconds(5), [this, connection, deadline] {
+    auto due = held_.extract(connection);
+    Route(std::move(due.mapped().exchange), deadline);
+  });
+  held_.emplace(connection, Pending{std::move(exchange), std::move(timer)});
+}
+
+bool ReplicaRouter::IsElected() const {
+  const ReplicaSetDescription set = replicas_->Describe();
+  return std::ranges::any_of(
+      set.replicas, [&](const auto& member) { return member.is_leader && member.id == set.self; });
 }
 
 void ReplicaRouter::RouteOnFollower(Exchange exchange) {
@@ -151,7 +177,7 @@ void ReplicaRouter::Forward(Exchange exchange, absl::Duration timeout) {
   const uint64_t number = ++last_number_;
   auto timer =
       loop_->After(timeout, [this, number] { Finish(number, absl::DeadlineExceededError("")); });
-  forwarded_.emplace(number, Forwarded{std::move(exchange), std::move(timer)});
+  forwarded_.emplace(number, Pending{std::move(exchange), std::move(timer)});
   replicas_->Forward(request,
                      [this, number, mailbox = mailbox_](absl::StatusOr<std::string> frame) {
                        mailbox->Post([this, number, answer = std::move(frame)]() mutable {

@@ -41,11 +41,15 @@ class ReplicaRouter {
 
  private:
   class Mailbox;
-  struct Forwarded {
+  struct Pending {
     Exchange exchange;
     std::unique_ptr<net::Loop::Planned> timer;
   };
 
+  // Waits until the monotonic time `deadline` for this replica to accept the writes of its term.
+  void Route(Exchange exchange, absl::Duration deadline);
+  void Hold(Exchange exchange, absl::Duration deadline);
+  bool IsElected() const;
   void RouteOnFollower(Exchange exchange);
   // Whether this follower's answer to a request for metadata would be current.
   bool KnowsAnswer(const Exchange& exchange) const;
@@ -65,7 +69,8 @@ class ReplicaRouter {
   bool has_logins_ = false;
   int64_t term_ = 0;  // at the last request
   uint64_t last_number_ = 0;
-  std::map<uint64_t, Forwarded> forwarded_;
+  std::map<uint64_t, Pending> forwarded_;
+  std::map<uint64_t, Pending> held_;      // by connection
   std::set<uint64_t> refused_producers_;  // connections
   // Since when a connection has received stale metadata, on the monotonic clock.
   std::map<uint64_t, absl::Duration> unanswered_;

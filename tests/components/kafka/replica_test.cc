@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <future>
 #include <optional>
 #include <string>
 
@@ -201,6 +202,27 @@ TEST_CASE("a batch does not overtake one that its replica has refused as a follo
   CHECK_FALSE(stale.TryReceive<ProduceResponse>(ProduceRequest::kApi, 9).has_value());
   Client again(set.address(set.Leader()));
   CHECK(Produce(&again, "t", BatchOf({"a"}, 7, 0)).base_offset == 0);
+}
+
+TEST_CASE("a new leader stores the batches that arrive before it accepts writes", "[kafka][once]") {
+  ServedSet set;
+  for (int round = 0; round < 5; ++round) {
+    const std::size_t former = set.Leader();
+    std::array<std::optional<Client>, 3> clients;
+    for (std::size_t i = 0; i < 3; ++i) clients[i].emplace(set.address(i));
+    auto stepped = std::async([&] { return set.members.at(former).replica.StepDown(); });
+    const auto is_elected = [&](std::size_t member) {
+      const ReplicaSetDescription seen = set.members.at(member).replica.Describe();
+      return member != former && std::ranges::any_of(seen.replicas, [&](const auto& each) {
+               return each.is_leader && each.id == seen.self;
+             });
+    };
+    std::size_t successor = 0;
+    while (!is_elected(successor)) successor = (successor + 1) % 3;
+    CHECK(Produce(&*clients.at(successor), "t", BatchOf({"a"}, 7, round)).base_offset == round);
+    REQUIRE(stepped.get().ok());
+    set.AwaitSettled();
+  }
 }
 
 TEST_CASE("a replica that is cut off is not ready, and sends its clients to the others",
