@@ -57,6 +57,22 @@ void AddSecurityOptions(CLI::App* sub, ServeCommand* command) {
   AddAllowLocalUsers(sub, &command->allow_local_users);
 }
 
+void AddTestOptions(CLI::App* sub, ServeCommand* command) {
+  sub->add_option("--brokers", command->brokers,
+                  "With --memory: number of brokers that clients see (default: 1)")
+      ->type_name("N");
+  const auto add = [sub](const char* name, auto* values, const char* type, const char* help) {
+    sub->add_option(name, *values, help)
+        ->allow_extra_args(false)
+        ->type_name(type)
+        ->needs("--memory");
+  };
+  add("--config", &command->settings, "NAME=VALUE", "Kafka broker setting (repeatable)");
+  add("--user", &command->test_users, "NAME:PASSWORD",
+      "SASL user of a test; the local control API needs no login (repeatable)");
+  add("--acl", &command->acls, "RULE", "ACL such as 'allow ann Read topic orders' (repeatable)");
+}
+
 void AddReplicaOptions(CLI::App* sub, ServeCommand* command) {
   CLI::Option* const set =
       sub->add_option("--replica-set", command->replica_set,
@@ -142,9 +158,7 @@ void AddServe(CLI::App* app, std::vector<std::string> words, Action* action) {
   sub->add_flag("--check", command.check,
                 "With --connect: test each connector's external system, report problems, and exit")
       ->needs(connect);
-  sub->add_option("--brokers", command.brokers,
-                  "With --memory: number of brokers that clients see (default: 1)")
-      ->type_name("N");
+  AddTestOptions(sub, &command);
   sub->add_option("--max-memory", command.max_memory_bytes,
                   "With --memory: size at which the log rejects more records (default: 1GiB)")
       ->transform(CLI::AsSizeValue(/*kb_is_1000=*/true).description(""))

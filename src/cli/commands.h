@@ -369,7 +369,11 @@ struct ServeCommand {
   bool no_auto_create_topics = false;
   int64_t max_record_bytes = LogOptions().max_record_bytes;
   int64_t max_memory_bytes = int64_t{1} << 30;
-  int32_t brokers = 1;          // with `memory`: number of brokers that clients see
+  int32_t brokers = 1;  // with `memory`: number of brokers that clients see
+  // With `memory`: the texts of BrokerSetup, each as "name=value", "name:password" or an ACL.
+  std::vector<std::string> settings = {};
+  std::vector<std::string> test_users = {};
+  std::vector<std::string> acls = {};
   std::string users_file = {};  // one "name:password" per line
   std::vector<std::string> super_users = {};
   bool console = false;

@@ -31,7 +31,7 @@
 #include "eventlog/status_macros.h"
 #include "eventlog/testing/test_broker.h"
 #include "fmt/format.h"
-#include "kafka/topics/topic_texts.h"
+#include "kafka/topics/argument_texts.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
@@ -256,6 +256,24 @@ absl::StatusOr<int> ServeReplica(const ServeCommand& command, const KafkaServerO
   return exit_code;
 }
 
+absl::StatusOr<int> ServeMemory(const ServeCommand& command, const KafkaServerOptions& options,
+                                const std::map<std::string, TopicOptions>& topics,
+                                const std::vector<std::string>& words, Output* output) {
+  BrokerSetup setup = {.acls = command.acls};
+  EVENTLOG_ASSIGN_OR_RETURN(setup.settings, kafka::ParseSettings(command.settings));
+  EVENTLOG_ASSIGN_OR_RETURN(setup.users, kafka::ParseUsers(command.test_users));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto broker,
+                            TestBroker::Start(options, topics, command.brokers, setup));
+  const auto no_check = [] { return absl::OkStatus(); };
+  Variables variables = {{kTestBroker, broker->address()}};
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
+  const char* const kept = std::getenv(kKeep);
+  if (kept == nullptr || !std::string_view(kept).contains(kRegistryUrl)) {
+    variables[kRegistryUrl] = "http://" + broker->address();
+  }
+  return Serve(broker->address(), words, output, no_check, variables);
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output) {
@@ -299,16 +317,7 @@ absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output) {
   }
   if (command.memory) {
     if (!command.first.empty()) words.insert(words.begin(), command.first);
-    EVENTLOG_ASSIGN_OR_RETURN(const auto broker,
-                              TestBroker::Start(options, topics, command.brokers));
-    const auto no_check = [] { return absl::OkStatus(); };
-    Variables variables = {{kTestBroker, broker->address()}};
-    // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
-    const char* const kept = std::getenv(kKeep);
-    if (kept == nullptr || !std::string_view(kept).contains(kRegistryUrl)) {
-      variables[kRegistryUrl] = "http://" + broker->address();
-    }
-    return Serve(broker->address(), words, output, no_check, variables);
+    return ServeMemory(command, options, topics, words, output);
   }
   if (command.first.empty()) {
     return absl::InvalidArgumentError("serve requires a directory or --memory");

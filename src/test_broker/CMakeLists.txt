@@ -8,6 +8,9 @@ eventlog_component(kafka
   PUBLIC eventlog_kafka_server
   PRIVATE eventlog_net eventlog_text $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> re2
   SOURCES
+    clients/cluster_errors.cc clients/request_parts.cc clients/slow_partitions.cc
+    cluster/acl_rule.cc cluster/outages.cc cluster/setup.cc cluster/simulated_cluster.cc
+    control/cluster_routes.cc
     clients/drain.cc clients/faults.cc clients/fetch_positions.cc clients/former_topics.cc
     clients/live_members.cc clients/omitted_topics.cc clients/placeholder_topics.cc
     clients/rejoin_barrier.cc clients/subscriptions.cc control/baseline.cc

@@ -26,7 +26,8 @@ eventlog_component(kafka_server
     request/exchange.cc request/refusal.cc request/request_json.cc
     request/state_topic.cc request/topic_finder.cc request_handler.cc security/access.cc
     security/acls.cc security/digest.cc security/sasl.cc security/scram.cc security/users.cc
-    service.cc topics/configs.cc topics/fetches.cc topics/known_configs.cc topics/log_size_limit.cc
+    service.cc topics/broker_settings.cc
+    topics/configs.cc topics/fetches.cc topics/known_configs.cc topics/log_size_limit.cc
     topics/metadata.cc topics/pending_produce.cc topics/placement.cc topics/produce_commits.cc
     topics/records.cc topics/topic_access.cc topics/topic_admin.cc topics/topic_configs.cc
     transactions/pending_offsets.cc transactions/producers.cc

@@ -44,20 +44,24 @@ bool IsCoordinatorKey(CoordinatorType type, const std::string& key, int16_t vers
 }  // namespace
 
 RequestHandler::RequestHandler(std::shared_ptr<internal::Engine> engine, net::Loop* loop,
-                               internal::EventFd records_ready, const KafkaServerOptions& options,
-                               const Brokers* brokers, const MakeHooks& make_hooks)
+                               internal::EventFd records_ready, BrokerSettings settings,
+                               int64_t max_memory_bytes, const Brokers* brokers,
+                               const MakeHooks& make_hooks)
     : engine_(std::move(engine)),
       loop_(loop),
       standby_(loop),
+      settings_(std::move(settings)),
       brokers_(brokers),
       topics_(engine_.get(), /*keeps_ids=*/make_hooks != nullptr),
       hooks_(make_hooks != nullptr ? make_hooks(this) : std::make_unique<TestHooks>()),
-      metadata_(engine_.get(), &topics_, brokers, options),
+      metadata_(engine_.get(), &topics_, brokers, &settings_),
       placement_(engine_.get(), &topics_, brokers),
-      configs_(engine_.get(), &topics_, brokers, options),
-      admin_(engine_.get(), &topics_, brokers, hooks_.get(), options.num_partitions),
-      transactions_(engine_.get(), &producers_),
-      size_limit_(engine_.get(), options.max_memory_bytes),
+      configs_(engine_.get(), &topics_, brokers, &settings_),
+      admin_(engine_.get(), &topics_, brokers, hooks_.get(), &settings_),
+      transactions_(engine_.get(), &producers_,
+                    {settings_.Number("transaction.max.timeout.ms"),
+                     settings_.Number("transactional.id.expiration.ms")}),
+      size_limit_(engine_.get(), max_memory_bytes),
       records_(engine_.get(), &topics_, &producers_, &transactions_, &size_limit_),
       produce_commits_(engine_.get(), loop),
       fetches_(engine_.get(), &topics_, loop, std::move(records_ready)),
@@ -149,18 +153,19 @@ Request RequestOf(Response (Part::*)(const Request&, More...) const);
 template <typename Part, typename Request>
 Request RequestOf(void (Part::*)(Exchange, const Request&));
 
-// Calls a component's handler, passing the request version if it accepts one.
+// Calls a component's handler, passing the request version or the client if it accepts one.
 template <auto kFunction, typename Part, typename Request>
-auto CallHandler(Part& part, const Request& request, int16_t version) {
+auto CallHandler(Part& part, const Request& request, int16_t version, const net::Peer& peer) {
   if constexpr (requires { (part.*kFunction)(request, version); }) {
     return (part.*kFunction)(request, version);
+  } else if constexpr (requires { (part.*kFunction)(request, peer); }) {
+    return (part.*kFunction)(request, peer);
   } else {
     return (part.*kFunction)(request);
   }
 }
 
-// With several brokers, each broker's response lists only the partitions that it leads, and the
-// groups and transactions that it coordinates.
+// With several brokers, each broker's response lists only what it coordinates.
 template <typename Response>
 void KeepLocal(const Brokers& brokers, const net::Peer& peer, Response* response) {
   if constexpr (requires { brokers.KeepLocal(peer, response); }) brokers.KeepLocal(peer, response);
@@ -174,7 +179,8 @@ void RequestHandler::Now(Exchange exchange) {
   const internal::Call call(engine_.get());
   if (!call.status().ok()) return exchange.Close();
   if (!exchange.Read(&request)) return;
-  auto response = CallHandler<kFunction>(this->*kPart, request, exchange.version());
+  auto response =
+      CallHandler<kFunction>(this->*kPart, request, exchange.version(), exchange.peer());
   KeepLocal(*brokers_, exchange.peer(), &response);
   exchange.Answer(std::move(response));
 }
@@ -186,7 +192,7 @@ void RequestHandler::Blocking(Exchange exchange) {
   const int16_t version = exchange.version();
   const net::Peer peer = exchange.peer();
   Offload(std::move(exchange), [this, request = std::move(request), version, peer] {
-    auto response = CallHandler<kFunction>(this->*kPart, request, version);
+    auto response = CallHandler<kFunction>(this->*kPart, request, version, peer);
     KeepLocal(*brokers_, peer, &response);
     return RespondWith(std::move(response));
   });
@@ -232,7 +238,8 @@ const RequestHandler::Entry RequestHandler::kEntries[] = {
     {api::kDeleteTopics.key, &RequestHandler::DeleteTopics},
     {api::kCreatePartitions.key,
      &RequestHandler::Blocking<&RequestHandler::admin_, &TopicAdmin::CreatePartitions>},
-    {api::kDescribeConfigs.key, &RequestHandler::DescribeConfigs},
+    {api::kDescribeConfigs.key,
+     &RequestHandler::Now<&RequestHandler::configs_, &Configs::Describe>},
     {api::kIncrementalAlterConfigs.key,
      &RequestHandler::Blocking<&RequestHandler::configs_, &Configs::Change>},
     {api::kAlterConfigs.key,
@@ -427,12 +434,6 @@ void RequestHandler::DescribeCluster(Exchange exchange) {
   if (exchange.Read(&request)) exchange.Answer(metadata_.Describe(request, exchange.peer()));
 }
 
-void RequestHandler::DescribeConfigs(Exchange exchange) {
-  DescribeConfigsRequest request;
-  if (!exchange.Read(&request)) return;
-  exchange.Answer(configs_.Describe(request, exchange.peer()));
-}
-
 void RequestHandler::DescribeTopics(Exchange exchange) {
   MetadataRequest request;
   if (!exchange.Read(&request)) return;
@@ -612,8 +613,8 @@ void RequestHandler::FindCoordinator(Exchange exchange) {
               .error_code = TransactionCoordinator::kUnsupported,
               .error_message = unsupported};
     }
-    const Broker* const broker =
-        cluster.Find(cluster.is_replicated ? cluster.controller : brokers_->CoordinatorOf(key));
+    const Broker* const broker = cluster.Find(
+        cluster.is_replicated ? cluster.controller : brokers_->topology()->CoordinatorOf(key));
     if (broker == nullptr) return {.key = key, .error_code = ErrorCode::kCoordinatorNotAvailable};
     return {key, broker->node_id, broker->host, broker->port};
   };

@@ -46,13 +46,14 @@ class RequestHandler {
   // `loop` and `brokers` must outlive the handler, and `loop` must not run the handler's tasks
   // after the handler is destroyed. `make_hooks` is empty except in tests.
   RequestHandler(std::shared_ptr<internal::Engine> engine, net::Loop* loop,
-                 internal::EventFd records_ready, const KafkaServerOptions& options,
+                 internal::EventFd records_ready, BrokerSettings settings, int64_t max_memory_bytes,
                  const Brokers* brokers, const MakeHooks& make_hooks = {});
 
   // Loads the users and ACLs. Call it before the first request.
   absl::Status Secure(const KafkaSecurityOptions& options);
   void Handle(Exchange exchange);
-  const Acls* acls() const { return &acls_; }
+  Acls* acls() { return &acls_; }
+  const BrokerSettings& settings() const { return settings_; }
   // Null unless the log is replicated.
   ReplicaRouter* router() { return router_.get(); }
   Groups* groups() { return &groups_; }
@@ -78,6 +79,8 @@ class RequestHandler {
   void Serve(Exchange exchange);
   // Responds with this error without executing the request.
   void Refuse(Exchange exchange, ErrorCode code);
+  // See Records::NoteRefused.
+  void NoteRefused(const ProduceRequest& request) { records_.NoteRefused(request); }
   // The caller of the following functions holds a Call. Expire applies a new time to group members,
   // acquisition locks, transactions and producers.
   void Expire();
@@ -119,7 +122,6 @@ class RequestHandler {
   void JoinGroup(Exchange exchange);
   void DescribeVersions(Exchange exchange);
   void DescribeCluster(Exchange exchange);
-  void DescribeConfigs(Exchange exchange);
   void DescribeTopics(Exchange exchange);
   void DeleteTopics(Exchange exchange);
   void FindCoordinator(Exchange exchange);
@@ -146,6 +148,7 @@ class RequestHandler {
   const std::shared_ptr<internal::Engine> engine_;
   net::Loop* const loop_;
   net::StandbyThread standby_;
+  const BrokerSettings settings_;
   const Brokers* const brokers_;
   bool follows_ = true;  // whether the log was a follower replica when the previous request arrived
   std::unique_ptr<net::Loop::Planned> expiry_;  // transaction expiry timer

@@ -50,6 +50,23 @@ std::optional<net::Answer> RefuseStranger(std::string_view frame) {
   return answer;
 }
 
+net::FrameServerOptions SocketOptionsOf(const KafkaServerOptions& options, const LogOptions& log) {
+  net::FrameServerOptions sockets;
+  sockets.max_frame_bytes = kMaxFrameBytes;
+  sockets.max_memory_bytes = kMaxMemoryBytes;
+  sockets.max_idle = kMaxIdle;
+  sockets.tls = options.tls;
+  sockets.max_login = kMaxLogin;
+  sockets.may_overlap = IsProduceRequest;
+  sockets.private_to = log.directory;
+  if (options.allow_local_users || log.memory) sockets.private_to.reset();
+  sockets.refuse_stranger = RefuseStranger;
+  if (MustLogIn(options.security)) {
+    sockets.new_session = [] { return std::make_shared<Login>(); };
+  }
+  return sockets;
+}
+
 absl::Status CheckServerOptions(const KafkaServerOptions& options) {
   if (options.num_partitions < 1 || options.num_partitions > internal::kMaxPartitions) {
     return internal::MakeError(ErrorReason::kInvalidOption,
@@ -88,9 +105,10 @@ Service::Service(std::shared_ptr<internal::Engine> engine, Mark mark,
                  internal::EventFd records_ready)
     : engine_(std::move(engine)),
       mark_(std::move(mark)),
-      num_partitions_(options.num_partitions),
-      brokers_(ReplicasToList(*engine_)),
-      handler_(engine_, &loop_, std::move(records_ready), options, &brokers_, test.make_hooks) {}
+      brokers_(ReplicasToList(*engine_), test.topology),
+      handler_(engine_, &loop_, std::move(records_ready),
+               test.settings.value_or(BrokerSettings(options)), options.max_memory_bytes, &brokers_,
+               test.make_hooks) {}
 
 Service::~Service() {
   loop_.Close();
@@ -104,19 +122,7 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
   AddKafkaCodecs();
   EVENTLOG_RETURN_IF_ERROR(CheckServerOptions(options));
   EVENTLOG_ASSIGN_OR_RETURN(std::vector<net::Address> addresses, AddressesOf(options));
-  net::FrameServerOptions sockets;
-  sockets.max_frame_bytes = kMaxFrameBytes;
-  sockets.max_memory_bytes = kMaxMemoryBytes;
-  sockets.max_idle = kMaxIdle;
-  sockets.tls = options.tls;
-  sockets.max_login = kMaxLogin;
-  sockets.may_overlap = IsProduceRequest;
-  sockets.private_to = engine->options().directory;
-  if (options.allow_local_users || engine->options().memory) sockets.private_to.reset();
-  sockets.refuse_stranger = RefuseStranger;
-  if (MustLogIn(options.security)) {
-    sockets.new_session = [] { return std::make_shared<Login>(); };
-  }
+  net::FrameServerOptions sockets = SocketOptionsOf(options, engine->options());
   const internal::Call call(engine.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_ASSIGN_OR_RETURN(internal::EventFd records_ready, internal::EventFd::Create());
@@ -144,7 +150,10 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
   }
   service->console_ = service->MakeConsole(options, test.make_hooks != nullptr);
   EVENTLOG_ASSIGN_OR_RETURN(std::string proxy_origin, ProxyOrigin(options.console_url));
-  service->http_ = service->MakeHttp(options, std::move(proxy_origin), std::move(more_routes));
+  const bool is_open =
+      test.opens_local_http && std::ranges::all_of(addresses, &net::Address::is_local);
+  service->http_ = service->MakeHttp(options, MustLogIn(options.security) && !is_open,
+                                     std::move(proxy_origin), std::move(more_routes));
   sockets.http = service->http_.get();
   sockets.on_close = [handler = &service->handler_](uint64_t connection) {
     handler->Disconnect(connection);
@@ -153,7 +162,7 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
                                                      net::FrameServer::Reply reply) {
     handler->Handle(Exchange(peer, std::move(frame), std::move(reply)));
   };
-  for (int32_t i = 0; i < test.brokers; ++i) {
+  for (int32_t i = 0; i < service->brokers_.topology()->size(); ++i) {
     EVENTLOG_RETURN_IF_ERROR(service->Listen(addresses, sockets, handle));
     for (net::Address& address : addresses) {
       if (address.port != 0) ++address.port;
@@ -224,20 +233,20 @@ std::vector<net::HttpRoute> Service::WithLimit(std::vector<net::HttpRoute> route
 }
 
 std::unique_ptr<net::HttpServer> Service::MakeHttp(const KafkaServerOptions& options,
-                                                   std::string proxy_origin,
+                                                   bool needs_login, std::string proxy_origin,
                                                    std::vector<net::HttpRoute> more) {
   net::HttpServerOptions http = {MetricsRoutes(engine_, handler_.acls(), &loop_), kMaxIdle};
   const auto add = [&http](std::vector<net::HttpRoute> routes) {
     std::move(routes.begin(), routes.end(), std::back_inserter(http.routes));
   };
-  add(WithLimit(
-      EventRoutes(options.http_topics, engine_, num_partitions_, handler_.acls(), &loop_)));
+  add(WithLimit(EventRoutes(options.http_topics, engine_, handler_.settings().topic_defaults(),
+                            handler_.acls(), &loop_)));
   add({ReadinessRoute(engine_, &loop_)});
   if (console_ != nullptr) add(console_->Routes());
   add(std::move(more));
   http.host_names = brokers_.advertised_hosts();
   http.proxy_origin = std::move(proxy_origin);
-  if (MustLogIn(options.security)) {
+  if (needs_login) {
     http.max_login = kMaxLogin;
     http.check_password = [this](const auto& user, const auto& password, auto then) {
       handler_.CheckPassword(user, password, std::move(then));

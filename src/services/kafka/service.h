@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,7 +29,9 @@ class Service;
 
 // Turns a server into one or more test brokers. Their console needs no login.
 struct TestSetup {
-  int32_t brokers = 1;
+  Topology* topology = nullptr;  // must outlive the server
+  std::optional<BrokerSettings> settings = {};
+  bool opens_local_http = false;  // on loopback addresses, only Kafka clients must log in
   RequestHandler::MakeHooks make_hooks = {};
   // Returns additional HTTP routes. Called once, before the server accepts connections.
   std::function<absl::StatusOr<std::vector<net::HttpRoute>>(Service*)> make_routes = {};
@@ -49,6 +52,10 @@ class Service {
   Brokers* brokers() { return &brokers_; }
   net::Loop* loop() { return &loop_; }
   RequestHandler* handler() { return &handler_; }
+  // Makes one of the brokers refuse Kafka clients, or accept them again. Loop thread only.
+  void RefuseClients(int32_t broker, bool refuses) {
+    servers_[static_cast<std::size_t>(broker - Topology::kFirst)]->RefuseFrames(refuses);
+  }
   // Makes the routes that store their body fail while a memory log is at its limit.
   std::vector<net::HttpRoute> WithLimit(std::vector<net::HttpRoute> routes);
 
@@ -69,14 +76,13 @@ class Service {
   // Returns null unless the options enable the console or this is a test broker.
   std::unique_ptr<Console> MakeConsole(const KafkaServerOptions& options, bool is_for_tests);
   // Serves the server's own routes and `more` on the Kafka port.
-  std::unique_ptr<net::HttpServer> MakeHttp(const KafkaServerOptions& options,
+  std::unique_ptr<net::HttpServer> MakeHttp(const KafkaServerOptions& options, bool needs_login,
                                             std::string proxy_origin,
                                             std::vector<net::HttpRoute> more);
 
   // Declared first, so that it outlives the event loop's pending tasks.
   const std::shared_ptr<internal::Engine> engine_;
   const Mark mark_;
-  const int32_t num_partitions_;  // default partition count for new topics
   net::Loop loop_;
   Brokers brokers_;
   RequestHandler handler_;

@@ -115,6 +115,7 @@ struct FrameServer::State {
   const std::shared_ptr<RequestMemory> memory;
   std::size_t unsent = 0;  // bytes of responses that clients have not read yet
   std::unique_ptr<Loop::Planned> stale_check;
+  bool refuses_frames = false;
 };
 
 class Connection final : public FrameReader, public std::enable_shared_from_this<Connection> {
@@ -152,6 +153,12 @@ class Connection final : public FrameReader, public std::enable_shared_from_this
     return unsent_ == 0 ? absl::InfiniteDuration() : last_progress_;
   }
   void End();
+  // Does nothing if the connection may still turn out to be HTTP.
+  void ResetIfFramed() {
+    if (!is_framed_ || link_ == nullptr) return;
+    link_->Reset();
+    End();
+  }
 
  private:
   // A frame that was passed to the handler, until its response is sent.
@@ -225,6 +232,7 @@ class Connection final : public FrameReader, public std::enable_shared_from_this
   std::size_t unsent_ = 0;  // size of the response, until it is fully sent
   bool is_writing_ = false;
   bool has_ended_ = false;
+  bool is_framed_ = false;                 // the client has begun a frame
   bool is_new_ = true;                     // the TLS handshake is still in progress
   bool is_unauthenticated_frame_ = false;  // frame was read before authentication
   std::unique_ptr<Loop::Planned> login_end_;
@@ -251,6 +259,8 @@ void Connection::ReadLength() {
     if (server->options.http != nullptr && IsHttp(self->length_)) {
       return self->SetInput(Input::kHasHttp);
     }
+    self->is_framed_ = true;
+    if (server->refuses_frames) return self->ResetIfFramed();
     self->frame_bytes_ = LoadLength(self->length_);
     self->is_unauthenticated_frame_ = self->is_unauthenticated();
     const std::size_t most = self->is_unauthenticated_frame_ || self->is_stranger()
@@ -456,6 +466,12 @@ FrameServer::~FrameServer() {
   for (const auto& connection : state_->connections) connection->Close();
   state_->connections.clear();
   state_->memory->ForgetWaiting();
+}
+
+void FrameServer::RefuseFrames(bool refuses) {
+  state_->refuses_frames = refuses;
+  if (!refuses) return;
+  for (const auto& connection : std::set(state_->connections)) connection->ResetIfFramed();
 }
 
 uint16_t FrameServer::port() const { return state_->listeners.front()->port(); }

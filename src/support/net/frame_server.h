@@ -111,6 +111,9 @@ class FrameServer {
 
   // Listens on an additional address and sets *port to the bound port. Fails like Listen.
   absl::Status AlsoListen(const std::string& host, uint16_t* port);
+  // While the server refuses frames, it resets each connection that has sent or sends one. It still
+  // serves HTTP.
+  void RefuseFrames(bool refuses);
   uint16_t port() const;  // port of the first address
 
   struct State;  // shared with the connections, which may outlive this object

@@ -42,6 +42,8 @@ class Link {
   virtual void EndWriting() = 0;
   // Closes the connection and cancels any pending read or write.
   virtual void Close() = 0;
+  // Like Close, but the client receives a TCP reset instead of the end of the stream.
+  virtual void Reset() = 0;
 };
 
 }  // namespace eventlog::inline v1::net

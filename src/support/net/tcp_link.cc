@@ -53,6 +53,12 @@ class TcpLink final : public Link {
     is_open_ = false;
     stream_.Close();
   }
+  void Reset() override {
+    is_open_ = false;
+    std::error_code ignored;
+    stream_.tcp().set_option(asio::socket_base::linger(true, 0), ignored);
+    stream_.tcp().close(ignored);
+  }
 
  private:
   static constexpr std::size_t kReadAheadBytes = 8192;

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <utility>
 
 #include "eventlog/status_macros.h"
 #include "kafka/protocol/requests.h"
 #include "kafka/request/request_json.h"
+#include "test_broker/clients/request_parts.h"
 
 namespace eventlog::inline v1::kafka {
 namespace {
@@ -54,6 +56,25 @@ bool Names(const nlohmann::ordered_json& value, const std::vector<std::string>& 
   return false;
 }
 
+bool MatchesRequest(const KafkaFault& fault, const Exchange& exchange, int32_t broker) {
+  const bool is_first = exchange.api().key == api::kApiVersions.key;
+  return (fault.api.empty() ? !is_first : fault.api == exchange.api().name) &&
+         (fault.client_id.empty() || fault.client_id == exchange.client().id) &&
+         (fault.broker == 0 || fault.broker == broker);
+}
+
+bool MatchesPart(const KafkaFault& fault, const TopicPartition& part, const Exchange& exchange,
+                 TopicFinder* topics) {
+  if (fault.topic.empty()) return true;
+  if (fault.partition.has_value()) return part == TopicPartition{fault.topic, *fault.partition};
+  if (part != TopicPartition{"", kWholeTopic}) return part.topic == fault.topic;
+  std::vector<std::string> texts = {fault.topic};
+  const TopicFinder::Found found = topics->ByName(fault.topic);
+  if (found.topic != nullptr) texts.push_back(topics->IdOf(*found.topic).ToBase64());
+  const auto json = ToJson(exchange);
+  return json.has_value() && Names(*json, texts);
+}
+
 }  // namespace
 
 void Faults::SetMemoryLimit(MemoryLimit* limit) { memory_limit = limit; }
@@ -76,6 +97,10 @@ absl::Status Faults::Inject(KafkaFault fault) {
   if (!does_something || fault.times < 1 || fault.delay < absl::ZeroDuration()) {
     return absl::InvalidArgumentError(
         "the fault does nothing: set 'error', 'delay' or 'disconnect', and a 'times' of 1 or more");
+  }
+  if (fault.partition.has_value() && (fault.topic.empty() || *fault.partition < 0)) {
+    return absl::InvalidArgumentError(
+        "a fault's 'partition' must be 0 or more, and needs a 'topic'");
   }
   internal::MutexLock lock(&mutex_);
   faults_.push_back(std::move(fault));
@@ -120,37 +145,37 @@ void Faults::ForgetRequests() {
   request_bytes_ = 0;
 }
 
-std::optional<KafkaFault> Faults::Intercept(Exchange& exchange, int32_t broker,
-                                            TopicFinder* topics) {
+void Faults::Record(const Exchange& exchange) {
   auto request = std::make_shared<const RecordedRequest>(RecordedRequest{
       exchange.api(), exchange.version(), exchange.client().id, std::string(exchange.body())});
-  const auto meets = [&](const KafkaFault& fault) {
-    const bool is_first = exchange.api().key == api::kApiVersions.key;
-    if (fault.api.empty() ? is_first : fault.api != exchange.api().name) return false;
-    if (!fault.client_id.empty() && fault.client_id != exchange.client().id) return false;
-    if (fault.broker != 0 && fault.broker != broker) return false;
-    const auto json = ToJson(exchange);
-    // the request is malformed; its handler will close the connection
-    if (!json.has_value()) return false;
-    if (fault.topic.empty()) return true;
-    std::vector<std::string> texts = {fault.topic};
-    const TopicFinder::Found found = topics->ByName(fault.topic);
-    if (found.topic != nullptr) texts.push_back(topics->IdOf(*found.topic).ToBase64());
-    return Names(*json, texts);
-  };
   internal::MutexLock lock(&mutex_);
-  const auto met = std::find_if(faults_.begin(), faults_.end(), meets);
   request_bytes_ += request->body.size();
   requests_.push_back(std::move(request));
   while (requests_.size() > kMaxRequests || request_bytes_ > MaxRecordedBytes()) {
     request_bytes_ -= requests_.front()->body.size();
     requests_.pop_front();
   }
-  if (auto rejection = EnforceMemoryLimit(&exchange)) return rejection;
-  if (met == faults_.end()) return std::nullopt;
-  KafkaFault fault = *met;
-  if (met->times != KafkaFault::kAlways && --met->times <= 0) faults_.erase(met);
-  return fault;
+}
+
+std::map<TopicPartition, KafkaFault> Faults::Take(Exchange* exchange, int32_t broker,
+                                                  const std::vector<TopicPartition>& parts,
+                                                  TopicFinder* topics) {
+  std::map<TopicPartition, KafkaFault> taken;
+  if (const std::optional<KafkaFault> rejection = EnforceMemoryLimit(exchange)) {
+    for (const TopicPartition& part : parts) taken.emplace(part, *rejection);
+    return taken;
+  }
+  internal::MutexLock lock(&mutex_);
+  for (KafkaFault& fault : faults_) {
+    if (!MatchesRequest(fault, *exchange, broker)) continue;
+    const std::size_t before = taken.size();
+    for (const TopicPartition& part : parts) {
+      if (MatchesPart(fault, part, *exchange, topics)) taken.emplace(part, fault);
+    }
+    if (taken.size() > before && fault.times != KafkaFault::kAlways) --fault.times;
+  }
+  faults_.remove_if([](const KafkaFault& fault) { return fault.times == 0; });
+  return taken;
 }
 
 }  // namespace eventlog::inline v1::kafka

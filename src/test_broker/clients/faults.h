@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <deque>
 #include <list>
+#include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -45,9 +45,13 @@ class Faults {
   std::vector<KafkaRequest> Requests(std::string_view api) const;
   void ForgetRequests();
 
-  // Records the request, which `broker` received, and returns the fault that applies to it, if any.
-  // If the request exceeds the memory limit, also adds the limit's message to the response.
-  std::optional<KafkaFault> Intercept(Exchange& exchange, int32_t broker, TopicFinder* topics);
+  void Record(const Exchange& exchange);
+  // Returns the oldest fault for each of these parts of a request that `broker` has received (see
+  // request_parts.h). The request counts once for each fault. If it exceeds the memory limit, also
+  // adds the limit's message to the response.
+  std::map<TopicPartition, KafkaFault> Take(Exchange* exchange, int32_t broker,
+                                            const std::vector<TopicPartition>& parts,
+                                            TopicFinder* topics);
 
  private:
   // A request as it was received. It is converted to JSON only on demand, because the conversion

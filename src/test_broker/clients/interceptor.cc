@@ -7,6 +7,7 @@
 #include "engine/call.h"
 #include "kafka/protocol/share_messages.h"
 #include "kafka/request/refusal.h"
+#include "test_broker/clients/cluster_errors.h"
 
 namespace eventlog::inline v1::kafka {
 namespace {
@@ -38,6 +39,16 @@ void AcknowledgeLeave(Exchange exchange) {
   exchange.Answer(std::move(response));
 }
 
+// Returns the error that all parts have, or kNone.
+ErrorCode CommonError(const std::vector<TopicPartition>& parts, const PartErrors& errors) {
+  if (errors.empty()) return ErrorCode::kNone;
+  const ErrorCode first = errors.begin()->second;
+  const auto has_first = [&](const TopicPartition& part) {
+    return errors.contains(part) && errors.at(part) == first;
+  };
+  return std::ranges::all_of(parts, has_first) ? first : ErrorCode::kNone;
+}
+
 }  // namespace
 
 RequestHandler::MakeHooks Interceptor::Hooks(Faults* faults, Interceptor** made) {
@@ -57,6 +68,7 @@ Interceptor::Interceptor(RequestHandler* handler, Faults* faults)
 
 void Interceptor::Disconnect(uint64_t connection) {
   live_members_.Disconnect(connection);
+  slow_partitions_.Disconnect(connection);
   drain_.Disconnect(connection);
   rejoins_.Disconnect(connection);
 }
@@ -79,6 +91,7 @@ void Interceptor::Expire() {
 void Interceptor::EvictMembers() {
   handler_->EvictMembers();
   delayed_.clear();
+  slow_partitions_.Clear();
   live_members_.Reset();
   faults_->Heal();
 }
@@ -111,11 +124,27 @@ void Interceptor::Serve(Exchange exchange) {
   }
   const bool is_stale_leave = live_members_.IsStaleLeave(exchange);
   live_members_.Note(exchange);
-  const std::optional<KafkaFault> fault = faults_->Intercept(
-      exchange, handler_->brokers()->ReachedBy(exchange.peer()), handler_->topics());
-  if (fault.has_value()) return ApplyFault(std::move(exchange), *fault);
-  const ErrorCode elsewhere = handler_->brokers()->Redirect(exchange, handler_->topics());
-  if (elsewhere != ErrorCode::kNone) return handler_->Refuse(std::move(exchange), elsewhere);
+  faults_->Record(exchange);
+  const std::vector<TopicPartition> parts = PartsOf(exchange, handler_->topics());
+  PartErrors errors = ApplyFaults(parts, &exchange);
+  AddClusterErrors(exchange, parts, *handler_->brokers(), handler_->topics(), &errors);
+  if (const ErrorCode code = CommonError(parts, errors); code != ErrorCode::kNone) {
+    return handler_->Refuse(std::move(exchange), code);
+  }
+  // An error ends a fetch's wait, as in Kafka.
+  absl::Duration max_wait = errors.empty() ? absl::InfiniteDuration() : absl::ZeroDuration();
+  if (exchange.api().key == api::kFetch.key) {
+    max_wait =
+        std::min(max_wait, slow_partitions_.Withhold(exchange.peer().connection, parts, &errors));
+  }
+  if (!errors.empty()) {
+    NoteRefusedBatches(exchange, errors);
+    RefuseParts(errors, max_wait, handler_->topics(), &exchange);
+  }
+  ServeCurrent(std::move(exchange), is_stale_leave);
+}
+
+void Interceptor::ServeCurrent(Exchange exchange, bool is_stale_leave) {
   if (live_members_.IsStaleFetch(exchange)) return HoldFetch(std::move(exchange));
   if (live_members_.IsStaleValidation(exchange)) {
     return handler_->Refuse(std::move(exchange),
@@ -132,17 +161,40 @@ void Interceptor::Serve(Exchange exchange) {
   handler_->Serve(std::move(exchange));
 }
 
-void Interceptor::ApplyFault(Exchange exchange, const KafkaFault& fault) {
-  using Reply = net::FrameServer::Reply;
-  using Answer = std::optional<net::Answer>;
-  if (fault.disconnect) {
-    exchange.ChangeReply([](Reply reply) -> Reply {
-      return [reply = std::move(reply)](const Answer&) mutable { reply(std::nullopt); };
-    });
+PartErrors Interceptor::ApplyFaults(const std::vector<TopicPartition>& parts, Exchange* exchange) {
+  const uint64_t connection = exchange->peer().connection;
+  const bool is_fetch = exchange->api().key == api::kFetch.key;
+  const auto faults = faults_->Take(
+      exchange, handler_->brokers()->ReachedBy(exchange->peer()),
+      is_fetch ? slow_partitions_.Undelayed(connection, parts) : parts, handler_->topics());
+  const auto delays = [](const auto& each) { return each.second.delay > absl::ZeroDuration(); };
+  const bool is_partly_slow = is_fetch && std::ranges::count_if(faults, delays) < std::ssize(parts);
+  PartErrors errors;
+  absl::Duration delay;
+  bool disconnects = false;
+  for (const auto& [part, fault] : faults) {
+    disconnects = disconnects || fault.disconnect;
+    if (!fault.error.empty()) errors.emplace(part, *FindErrorCode(fault.error));
+    if (is_partly_slow && fault.error.empty() && !fault.disconnect) {
+      slow_partitions_.Delay(connection, part, fault.delay);
+    } else {
+      delay = std::max(delay, fault.delay);
+    }
   }
-  if (fault.delay > absl::ZeroDuration()) Delay(&exchange, fault.delay, &delayed_);
-  if (fault.error.empty()) return handler_->Serve(std::move(exchange));
-  handler_->Refuse(std::move(exchange), *FindErrorCode(fault.error));
+  if (disconnects) exchange->CloseInsteadOfAnswer();
+  if (delay > absl::ZeroDuration()) Delay(exchange, delay, &delayed_);
+  return errors;
+}
+
+void Interceptor::NoteRefusedBatches(const Exchange& exchange, const PartErrors& errors) {
+  ProduceRequest refused;
+  if (exchange.api().key != api::kProduce.key || !exchange.Decode(&refused)) return;
+  for (auto& topic : refused.topics) {
+    const std::string name = handler_->topics()->NameOf(topic).value_or("");
+    std::erase_if(topic.partitions,
+                  [&](const auto& partition) { return !errors.contains({name, partition.index}); });
+  }
+  handler_->NoteRefused(refused);
 }
 
 void Interceptor::Delay(Exchange* exchange, absl::Duration delay, Timers* timers) {

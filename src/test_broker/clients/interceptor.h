@@ -14,6 +14,8 @@
 #include "test_broker/clients/live_members.h"
 #include "test_broker/clients/placeholder_topics.h"
 #include "test_broker/clients/rejoin_barrier.h"
+#include "test_broker/clients/request_parts.h"
+#include "test_broker/clients/slow_partitions.h"
 
 namespace eventlog::inline v1::kafka {
 
@@ -25,7 +27,7 @@ class Interceptor final : public TestHooks {
   static RequestHandler::MakeHooks Hooks(Faults* faults, Interceptor** made);
   Interceptor(RequestHandler* handler, Faults* faults);
 
-  const LiveMembers& live_members() const { return live_members_; }
+  LiveMembers& live_members() { return live_members_; }
   PlaceholderTopics* placeholder_topics() { return &placeholder_topics_; }
   Drain* drain() { return &drain_; }
   // Call it after a test has advanced the clock.
@@ -68,7 +70,11 @@ class Interceptor final : public TestHooks {
   void Admit(Exchange exchange);
   void ReleaseRejoins();
   void Serve(Exchange exchange);
-  void ApplyFault(Exchange exchange, const KafkaFault& fault);
+  // Serves a request that no fault rejects as a whole, unless a reset has outdated it.
+  void ServeCurrent(Exchange exchange, bool is_stale_leave);
+  // Arranges the delays and disconnections of the request's faults, and returns their errors.
+  PartErrors ApplyFaults(const std::vector<TopicPartition>& parts, Exchange* exchange);
+  void NoteRefusedBatches(const Exchange& exchange, const PartErrors& errors);
   // Makes the exchange send its response after `delay` of real time, unless `timers` is cleared.
   void Delay(Exchange* exchange, absl::Duration delay, Timers* timers);
   // Responds to a fetch without records, after a delay that keeps the client from spinning.
@@ -80,6 +86,7 @@ class Interceptor final : public TestHooks {
   Timers empty_fetches_;  // responses to stale members, which a reset does not abandon
   std::unique_ptr<net::Loop::Planned> rejoin_check_;
   LiveMembers live_members_;
+  SlowPartitions slow_partitions_;
   Drain drain_;
   RejoinBarrier rejoins_{&live_members_};
   FormerTopics former_topics_;

@@ -33,7 +33,7 @@ std::string UnnamedId(const Exchange& exchange) {
 bool LiveMembers::State::IsRunning() const {
   if (connection.has_value() && !is_stale) return true;
   // A member that knows of the reset stops its heartbeats until the application polls it.
-  const bool awaits_heartbeat = connection.has_value() && !knows_of_reset;
+  const bool awaits_heartbeat = (connection.has_value() || is_cut_off) && !knows_of_reset;
   return SystemTime() - heartbeat_at <=
          kMaxSilence +
              (awaits_heartbeat ? std::max(heartbeat_interval, kMinInterval) : absl::ZeroDuration());
@@ -94,6 +94,8 @@ void LiveMembers::NoteHeartbeat(const Exchange& exchange) {
   if (is_new || epoch != state.epoch) state.epoch_at = now;
   state.client = exchange.client();
   state.connection = connection;
+  state.broker = brokers_->ReachedBy(exchange.peer());
+  state.is_cut_off = false;
   state.heartbeat_at = now;
   state.epoch = epoch;
   state.is_joining = joins;
@@ -215,13 +217,25 @@ void LiveMembers::NoteServed(const Exchange& exchange) {
 void LiveMembers::Disconnect(uint64_t connection) {
   // Keep stale members, because some clients reconnect before their next heartbeat.
   std::erase_if(members_, [connection](const auto& each) {
-    return each.second.connection == connection && !each.second.is_stale;
+    return each.second.connection == connection && !each.second.is_stale && !each.second.is_cut_off;
   });
   for (auto& [member, state] : members_) {
     if (state.connection == connection) state.connection.reset();
   }
   positions_.Disconnect(connection);
   subscriptions_.Disconnect(connection);
+}
+
+void LiveMembers::NoteStop(int32_t broker) {
+  for (auto& [member, state] : members_) {
+    if (state.broker == broker && state.connection.has_value()) state.is_cut_off = true;
+  }
+}
+
+void LiveMembers::NoteStart() {
+  for (auto& [member, state] : members_) {
+    if (state.is_cut_off) state.heartbeat_at = SystemTime();
+  }
 }
 
 std::vector<LiveMembers::Member> LiveMembers::List() const {

@@ -44,13 +44,17 @@ class LiveMembers {
   using Member = Subscriptions::Member;
 
   LiveMembers(TopicFinder* topics, const Brokers* brokers)
-      : topics_(topics), positions_(topics, brokers), subscriptions_(topics) {}
+      : topics_(topics), brokers_(brokers), positions_(topics, brokers), subscriptions_(topics) {}
 
   // Call Note for each request, NoteServed for each that is neither rejected nor stale, and
   // Disconnect when a connection closes.
   void Note(const Exchange& exchange);
   void NoteServed(const Exchange& exchange);
   void Disconnect(uint64_t connection);
+  // A member whose coordinator stops is expected to return. Call NoteStop before the broker closes
+  // its connections, and NoteStart when any broker has started.
+  void NoteStop(int32_t broker);
+  void NoteStart();
 
   // Returns the connected members that sent a heartbeat in the last few seconds of real time.
   std::vector<Member> List() const;
@@ -109,6 +113,8 @@ class LiveMembers {
   struct State {
     ClientIdentity client = {};
     std::optional<uint64_t> connection = {};  // of the last heartbeat; nullopt if it has closed
+    int32_t broker = 0;                       // of the last heartbeat
+    bool is_cut_off = false;                  // that broker has stopped since
     absl::Duration heartbeat_at = {};
     absl::Duration heartbeat_interval = {};  // the longest one so far
     int32_t epoch = 0;                       // the generation or member epoch
@@ -144,6 +150,7 @@ class LiveMembers {
       const ClientIdentity& client) const;
 
   TopicFinder* const topics_;
+  const Brokers* const brokers_;
   FetchPositions positions_;
   Subscriptions subscriptions_;
   std::map<Member, State> members_;

@@ -72,8 +72,7 @@ absl::Status Baseline::Restore(const std::shared_ptr<internal::Engine>& engine,
     for (const Record& record : topic.records) {
       ProducerRecord copy = record;
       copy.partition = record.partition;
-      status.Update(
-          AppendAsClient(engine, name, topic.config.partitions, copy, /*force=*/true).status());
+      status.Update(AppendAsClient(engine, name, /*defaults=*/{}, copy, /*force=*/true).status());
     }
   }
   for (const auto& [group, offsets] : offsets_) {

@@ -16,10 +16,6 @@ using Json = nlohmann::json;
 // Maximum size of a request body. Parsed JSON can take 60 times as much memory as its text.
 constexpr std::size_t kMaxBodyBytes = 64 << 10;
 
-net::HttpResponse ResponseFor(const absl::Status& status) {
-  return status.ok() ? Done() : Refuse(status);
-}
-
 net::HttpResponse Inject(const net::HttpRequest& request, const TestControl& control) {
   Json fields = Json::parse(request.body, nullptr, /*allow_exceptions=*/false);
   if (!fields.is_object()) return Refuse(400, "a fault must be a JSON object");
@@ -27,41 +23,17 @@ net::HttpResponse Inject(const net::HttpRequest& request, const TestControl& con
   int64_t delay_ms = 0;
   std::string wrong;
   const auto take = [&](const char* name, auto* to) { return Take(&fields, name, to, &wrong); };
+  const bool has_partition = fields.contains("partition");
   const bool good = take("api", &fault.api) && take("topic", &fault.topic) &&
+                    (!has_partition || take("partition", &fault.partition.emplace())) &&
                     take("client_id", &fault.client_id) && take("times", &fault.times) &&
                     take("error", &fault.error) && take("delay_ms", &delay_ms) &&
                     take("disconnect", &fault.disconnect) && take("broker", &fault.broker);
   if (!good) return Refuse(400, "the field " + wrong + " has the wrong type or is out of range");
   if (!fields.empty()) return Refuse(400, "unknown fault field: " + fields.items().begin().key());
   fault.delay = absl::Milliseconds(delay_ms);
-  return ResponseFor(control.faults->Inject(std::move(fault)));
-}
-
-// MoveLeader and MoveCoordinator move a partition's leadership or a coordinator role to another
-// broker.
-net::HttpResponse MoveLeader(const net::HttpRequest& request, const TestControl& control) {
-  Json fields = Json::parse(request.body, nullptr, /*allow_exceptions=*/false);
-  std::string topic;
-  int32_t partition = 0;
-  int32_t broker = 0;
-  std::string wrong;
-  const bool good = fields.is_object() && Take(&fields, "topic", &topic, &wrong) &&
-                    Take(&fields, "partition", &partition, &wrong) &&
-                    Take(&fields, "broker", &broker, &wrong) && fields.empty() && !topic.empty();
-  if (!good)
-    return Refuse(400, "moving a leader requires the fields 'topic', 'partition' and 'broker'");
-  return ResponseFor(control.brokers->MoveLeader(topic, partition, broker));
-}
-
-net::HttpResponse MoveCoordinator(const net::HttpRequest& request, const TestControl& control) {
-  Json fields = Json::parse(request.body, nullptr, /*allow_exceptions=*/false);
-  std::string key;
-  int32_t broker = 0;
-  std::string wrong;
-  const bool good = fields.is_object() && Take(&fields, "key", &key, &wrong) &&
-                    Take(&fields, "broker", &broker, &wrong) && fields.empty() && !key.empty();
-  if (!good) return Refuse(400, "moving a coordinator requires the fields 'key' and 'broker'");
-  return ResponseFor(control.brokers->MoveCoordinator(key, broker));
+  const absl::Status injected = control.faults->Inject(std::move(fault));
+  return injected.ok() ? Done() : Refuse(injected);
 }
 
 net::HttpResponse Heal(const net::HttpRequest& /*request*/, const TestControl& control) {
@@ -80,6 +52,7 @@ net::HttpResponse ListFaults(const net::HttpRequest& /*request*/, const TestCont
                     {"delay_ms", absl::ToInt64Milliseconds(fault.delay)},
                     {"disconnect", fault.disconnect},
                     {"broker", fault.broker}});
+    if (fault.partition.has_value()) left.back()["partition"] = *fault.partition;
   }
   return Done(left);
 }
@@ -224,8 +197,6 @@ std::vector<net::HttpRoute> ControlRoutes(const TestControl& control) {
       {"DELETE", "/faults", blocking(Heal)},
       {"GET", "/requests", blocking(ListRequests)},
       {"POST", "/time", move_time},
-      {"POST", "/leaders", blocking(MoveLeader)},
-      {"POST", "/coordinators", blocking(MoveCoordinator)},
       {"GET", "/baselines", on_loop(CountBaselines)},
       {"POST", "/baselines", on_loop(SaveBaseline)},
       {"DELETE", "/baselines", on_loop(DropBaseline)},

@@ -9,7 +9,6 @@
 #include "absl/time/time.h"
 #include "engine/engine.h"
 #include "kafka/groups/groups.h"
-#include "kafka/request/brokers.h"
 #include "net/http_message.h"
 #include "net/loop.h"
 #include "test_broker/clients/faults.h"
@@ -24,7 +23,6 @@ struct TestControl {
   net::Loop* loop = nullptr;
   std::shared_ptr<internal::Engine> engine = {};
   Faults* faults = nullptr;
-  Brokers* brokers = nullptr;
   Groups* groups = nullptr;
   const LiveMembers* live_members = nullptr;
   Resetter* resetter = nullptr;

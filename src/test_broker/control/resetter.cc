@@ -42,6 +42,7 @@ absl::Status Resetter::BeginReset() {
 absl::StatusOr<bool> Resetter::TryReset(bool keeps_subscribed) {
   const internal::Call call(engine_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
+  EVENTLOG_RETURN_IF_ERROR(parts_.outages->StartAll());
   if (!parts_.interceptor->drain()->is_active()) EVENTLOG_RETURN_IF_ERROR(BeginReset());
   if (parts_.interceptor->drain()->is_active() && !parts_.interceptor->drain()->IsComplete())
     return false;
@@ -51,7 +52,7 @@ absl::StatusOr<bool> Resetter::TryReset(bool keeps_subscribed) {
     if (topic.ok() && keeps_subscribed) subscribed[name] = (*topic)->config();
   }
   parts_.interceptor->Reset();
-  parts_.brokers->Reset();
+  parts_.cluster->Reset();
   const absl::Status restored = baselines_.back().Restore(engine_, parts_.schemas);
   parts_.interceptor->placeholder_topics()->Create(subscribed);
   parts_.interceptor->Resume();

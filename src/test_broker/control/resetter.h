@@ -13,6 +13,7 @@
 #include "engine/engine.h"
 #include "kafka/groups/groups.h"
 #include "test_broker/clients/interceptor.h"
+#include "test_broker/cluster/outages.h"
 #include "test_broker/control/baseline.h"
 #include "test_broker/registry/schema_registry.h"
 
@@ -25,7 +26,8 @@ class Resetter {
   struct Parts {
     Groups* groups = nullptr;
     Interceptor* interceptor = nullptr;
-    Brokers* brokers = nullptr;
+    SimulatedCluster* cluster = nullptr;
+    Outages* outages = nullptr;
     SchemaRegistry* schemas = nullptr;
   };
 

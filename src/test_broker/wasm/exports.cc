@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
+#include <map>
 #include <memory>
 #include <new>
 #include <string>
@@ -15,7 +16,7 @@
 
 #include "eventlog/status_macros.h"
 #include "eventlog/testing/test_broker.h"
-#include "kafka/topics/topic_texts.h"
+#include "kafka/topics/argument_texts.h"
 #include "test_broker/clients/faults.h"
 #include "test_broker/wasm/host.h"
 #include "test_broker/wasm/host_links.h"
@@ -27,7 +28,7 @@ namespace {
 
 struct Module {
   std::string room;
-  std::vector<std::string> topics;
+  std::map<std::string, std::vector<std::string>> lists;  // the values of each repeatable option
   KafkaServerOptions options;
   kafka::MemoryLimit memory_limit = {.used_bytes = AllocatedBytes};
   std::unique_ptr<TestBroker> broker;
@@ -46,16 +47,21 @@ Module& TheModule() {
 }
 
 absl::Status StartBroker(int32_t brokers) {
-  EVENTLOG_ASSIGN_OR_RETURN(auto topics, kafka::ParseTopics(TheModule().topics));
-  EVENTLOG_ASSIGN_OR_RETURN(TheModule().broker,
-                            TestBroker::Start(TheModule().options, std::move(topics), brokers));
+  auto& lists = TheModule().lists;
+  EVENTLOG_ASSIGN_OR_RETURN(auto topics, kafka::ParseTopics(lists["--topic"]));
+  BrokerSetup setup = {.acls = lists["--acl"]};
+  EVENTLOG_ASSIGN_OR_RETURN(setup.settings, kafka::ParseSettings(lists["--config"]));
+  EVENTLOG_ASSIGN_OR_RETURN(setup.users, kafka::ParseUsers(lists["--user"]));
+  EVENTLOG_ASSIGN_OR_RETURN(
+      TheModule().broker,
+      TestBroker::Start(TheModule().options, std::move(topics), brokers, setup));
   return absl::OkStatus();
 }
 
 }  // namespace
 
 // Returns the input buffer, with room for `size` bytes. The host writes the data for its next call
-// of `add_topic`, `limit_memory` or `receive` into it.
+// of `add_option`, `limit_memory` or `receive` into it.
 EVENTLOG_EXPORT(room) char* Room(uint32_t size) {
   std::string& room = TheModule().room;
   if (room.size() < size) room.resize(size);
@@ -65,10 +71,12 @@ EVENTLOG_EXPORT(room) char* Room(uint32_t size) {
 // Registers the port of the next broker, on 127.0.0.1.
 EVENTLOG_EXPORT(add_port) void AddPort(uint32_t port) { OfferPort(static_cast<uint16_t>(port)); }
 
-// Adds a topic to create at startup. The first `size` bytes of the input buffer hold its name and
-// partition count, such as "orders:4".
-EVENTLOG_EXPORT(add_topic) void AddTopic(uint32_t size) {
-  TheModule().topics.push_back(TheModule().room.substr(0, size));
+// Adds a --topic, --config, --user or --acl option of `eventlog serve`, before `start`. The first
+// `size` bytes of the input buffer hold it, such as "--topic=orders:4".
+EVENTLOG_EXPORT(add_option) void AddOption(uint32_t size) {
+  const std::string option = TheModule().room.substr(0, size);
+  const std::size_t equals = option.find('=');
+  TheModule().lists[option.substr(0, equals)].push_back(option.substr(equals + 1));
 }
 
 // Sets num.partitions, the partition count of automatically created topics. Optional, before

@@ -15,9 +15,12 @@
 
 namespace eventlog::inline v1::wasm {
 
-// Sends bytes to a client. The host must copy any bytes that it cannot send immediately. If `ends`
-// is true, these are the last bytes for the connection. The host must not call back into the
-// module.
-EVENTLOG_IMPORT(send) void Send(uint32_t connection, const char* bytes, uint32_t size, bool ends);
+// What the host does with a connection after the bytes that Send passes.
+enum class Ending : uint32_t { kNone = 0, kShutDown = 1, kReset = 2 };
+
+// Sends bytes to a client. The host must copy any bytes that it cannot send immediately, but may
+// drop them at a TCP reset. It must not call back into the module.
+EVENTLOG_IMPORT(send)
+void Send(uint32_t connection, const char* bytes, uint32_t size, Ending ending);
 
 }  // namespace eventlog::inline v1::wasm

@@ -21,7 +21,7 @@ class HostListener;
 
 struct Output {
   std::string bytes;
-  bool ends = false;
+  Ending ending = Ending::kNone;
 };
 
 struct Sockets {
@@ -77,15 +77,17 @@ class HostLink final : public net::Link {
     for (const std::string_view piece : pieces) out.append(piece);
     return out.size() - before;
   }
-  void EndWriting() override {
-    if (std::exchange(can_write_, false)) TheSockets().outputs[connection_].ends = true;
-  }
+  void EndWriting() override { End(Ending::kShutDown); }
   void Close() override {
     EndWriting();
     is_open_ = false;
     in_.clear();
     taken_ = 0;
     Deliver("");
+  }
+  void Reset() override {
+    End(Ending::kReset);
+    Close();
   }
 
   void Deliver(std::string_view bytes) {
@@ -103,6 +105,9 @@ class HostLink final : public net::Link {
     Progress progress = {};
   };
 
+  void End(Ending ending) {
+    if (std::exchange(can_write_, false)) TheSockets().outputs[connection_].ending = ending;
+  }
   void ContinueRead() {
     const std::size_t bytes = TryRead(reading_.to.subspan(reading_.got));
     reading_.got += bytes;
@@ -164,7 +169,8 @@ void DeliverToLink(uint32_t connection, std::string_view bytes) {
 
 void FlushLinks() {
   for (const auto& [connection, output] : std::exchange(TheSockets().outputs, {})) {
-    Send(connection, output.bytes.data(), static_cast<uint32_t>(output.bytes.size()), output.ends);
+    Send(connection, output.bytes.data(), static_cast<uint32_t>(output.bytes.size()),
+         output.ending);
   }
 }
 

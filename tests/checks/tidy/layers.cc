@@ -77,15 +77,20 @@ constexpr Layer kLayers[] = {
      "kafka/topics kafka/groups kafka/http kafka/console"},
     // The test broker and the CLI
     {"test_broker/clients", "format catalog engine kafka/protocol kafka/request kafka"},
+    {"test_broker/cluster",
+     "engine net kafka/protocol kafka/request kafka/security kafka/topics kafka "
+     "test_broker/clients"},
     {"test_broker/registry", "net text kafka/security kafka/http"},
     {"test_broker/fixtures",
-     "catalog engine net text kafka/protocol kafka/topics kafka/http test_broker/clients "
+     "catalog engine net text kafka/protocol kafka/request kafka/topics kafka/http "
+     "test_broker/clients "
      "test_broker/registry"},
     {"test_broker/control",
      "catalog engine net text kafka/request kafka/topics kafka/groups kafka/http "
-     "test_broker/clients test_broker/registry"},
+     "test_broker/clients test_broker/cluster test_broker/registry"},
     {"test_broker",
-     "client kafka/topics kafka test_broker/clients test_broker/registry test_broker/fixtures "
+     "catalog client kafka/topics kafka test_broker/clients test_broker/cluster "
+     "test_broker/registry test_broker/fixtures "
      "test_broker/control"},
     {"test_broker/wasm",
      "io engine net kafka/security kafka/topics kafka/http kafka/console test_broker/clients"},

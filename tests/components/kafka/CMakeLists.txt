@@ -11,6 +11,7 @@ eventlog_test(kafka
   test_broker_test.cc topic_requests_test.cc transaction_crash_test.cc transactions_test.cc
   transaction_readers_test.cc bounds_test.cc local_users_test.cc
   group_restart_test.cc group_waits_test.cc produce_test.cc wire_test.cc authorization_test.cc
+  broker_setup_test.cc test_cluster_test.cc
   sample_request.cc random_client.cc random_requests_test.cc replica_test.cc)
 add_dependencies(kafka_tests eventlog_tool)
 target_link_libraries(kafka_tests PRIVATE

@@ -24,7 +24,7 @@ class DirectServer {
     REQUIRE(brokers_.AddListener("").ok());
     brokers_.Add(0, kPort);
     handler_.emplace(internal::HandleAccess::State(log), &loop_, *internal::EventFd::Create(),
-                     KafkaServerOptions(), &brokers_,
+                     BrokerSettings(), KafkaServerOptions().max_memory_bytes, &brokers_,
                      faults == nullptr ? nullptr : Interceptor::Hooks(faults, &interceptor_));
     REQUIRE(handler_->Secure(security).ok());
     REQUIRE(loop_.Start().ok());

@@ -206,7 +206,7 @@ TEST_CASE("a fixture replaces a placeholder that it defines or that has too few 
   PlaceholderTopics placeholders(engine.get(), &finder);
   const internal::TopicConfig two = {.partitions = 2};
   placeholders.Create({{"defined", two}, {"grown", two}, {"kept", two}});
-  FixtureLoader loader(engine, 1, &placeholders);
+  FixtureLoader loader(engine, {.partitions = 1}, &placeholders);
   const std::string file = R"({"topic": "defined", "partitions": 3}
     {"topic": "grown", "partition": 3, "value": ""}
     {"topic": "kept", "value": ""})";

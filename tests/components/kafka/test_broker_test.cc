@@ -387,7 +387,8 @@ TEST_CASE("with several brokers, only the coordinator serves a group, and it can
 
 TEST_CASE("each broker lists only the groups, transactions and partitions that it hosts",
           "[kafka][not-leader]") {
-  const auto cluster = *TestBroker::Start({}, {{"t", {.partitions = 2}}}, 3);
+  const auto cluster = *TestBroker::Start({}, {{"t", {.partitions = 2}}}, 3,
+                                          {.settings = {{"default.replication.factor", "1"}}});
   Client first(cluster->address());
   OffsetCommitRequest commit;
   commit.group_id = "g";

@@ -15,6 +15,7 @@
 #include "system/fuzz/bytes.h"
 #include "system/fuzz/target.h"
 #include "test_broker/clients/interceptor.h"
+#include "test_broker/cluster/simulated_cluster.h"
 
 namespace eventlog::test {
 namespace {
@@ -55,14 +56,16 @@ FUZZ_TARGET(kafka_session) {
   SeededIds ids;
   Log log = *Log::Open({.memory = true, .clock = &clock, .random = &ids});
   net::Loop loop;
-  kafka::Brokers brokers;
+  kafka::SimulatedCluster cluster(2, 2);
+  kafka::Brokers brokers(nullptr, &cluster);
   EVENTLOG_ASSERT(brokers.AddListener("").ok());
   brokers.Add(0, 9092);
   brokers.Add(0, 9093);
   kafka::Faults faults;
   kafka::Interceptor* interceptor = nullptr;
   kafka::RequestHandler handler(internal::HandleAccess::State(log), &loop,
-                                *internal::EventFd::Create(), {}, &brokers,
+                                *internal::EventFd::Create(), kafka::BrokerSettings(),
+                                KafkaServerOptions().max_memory_bytes, &brokers,
                                 kafka::Interceptor::Hooks(&faults, &interceptor));
   bool has_answers = false;
   while (!input.empty()) {

@@ -18,7 +18,7 @@ absl::StatusOr<std::string> LoadAndSave(std::string file) {
   kafka::TopicFinder topics(engine.get());
   kafka::PlaceholderTopics placeholders(engine.get(), &topics);
   kafka::SchemaRegistry registry;
-  kafka::FixtureLoader loader(engine, 1, &placeholders);
+  kafka::FixtureLoader loader(engine, {.partitions = 1}, &placeholders);
   EVENTLOG_RETURN_IF_ERROR(loader.Prepare(std::move(file)));
   EVENTLOG_RETURN_IF_ERROR(loader.ImportSchemas(&registry));
   EVENTLOG_RETURN_IF_ERROR(loader.Store());

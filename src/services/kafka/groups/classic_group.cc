@@ -165,6 +165,8 @@ void ClassicGroup::Rejoin(Members::iterator member, const JoinGroupRequest& requ
     Update(member, request, client, now, {});
     return reply(CurrentGeneration(member->first));
   }
+  const bool is_forming = state_ == State::kEmpty || (delayed_until_.has_value() && !unchanged);
+  if (is_forming) delayed_until_ = now + initial_delay_;
   Update(member, request, client, now, std::move(reply));
   if (state_ != State::kPreparingRebalance) PrepareRebalance(now);
   CompleteJoinIfAllJoined(now);
@@ -216,6 +218,8 @@ void ClassicGroup::PrepareRebalance(absl::Duration now) {
 }
 
 void ClassicGroup::CompleteJoinIfAllJoined(absl::Duration now) {
+  if (delayed_until_ > now && !members_.empty()) return;
+  delayed_until_.reset();
   const bool all_joined = pending_members_.empty() &&
                           std::all_of(members_.begin(), members_.end(), [](const auto& member) {
                             return static_cast<bool>(member.second.join);
@@ -229,6 +233,7 @@ void ClassicGroup::CompleteJoin(absl::Duration now) {
     return !member.second.join && !member.second.instance_id.has_value();
   });
   ++generation_;
+  delayed_until_.reset();
   deadline_ = absl::InfiniteDuration();
   if (members_.empty()) {
     state_ = State::kEmpty;
@@ -369,12 +374,12 @@ void ClassicGroup::Tick(absl::Duration now) {
   if (removed) AfterRemoval(now);
   const bool waits_for_less =
       pending_members_.size() < invited && state_ == State::kPreparingRebalance;
-  if (waits_for_less) CompleteJoinIfAllJoined(now);
+  if (waits_for_less || delayed_until_.has_value()) CompleteJoinIfAllJoined(now);
   if (state_ == State::kPreparingRebalance && deadline_ <= now) CompleteJoin(now);
 }
 
 absl::Duration ClassicGroup::NextDeadline() const {
-  absl::Duration next = deadline_;
+  absl::Duration next = std::min(deadline_, delayed_until_.value_or(deadline_));
   for (const auto& [id, expires] : pending_members_) next = std::min(next, expires);
   for (const auto& [id, member] : members_) {
     if (!member.join && !member.sync) next = std::min(next, member.expires);

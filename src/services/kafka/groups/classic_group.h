@@ -34,7 +34,9 @@ class ClassicGroup {
   // Generates a unique id for a new member.
   using MakeId = absl::AnyInvocable<std::string(const ClientIdentity&)>;
 
-  explicit ClassicGroup(MakeId make_id) : make_id_(std::move(make_id)) {}
+  // An empty group waits for more members until none has joined for `initial_delay`.
+  explicit ClassicGroup(MakeId make_id, absl::Duration initial_delay = {})
+      : make_id_(std::move(make_id)), initial_delay_(initial_delay) {}
 
   // Replies when all members have joined, or with an error.
   void Join(const JoinGroupRequest& request, int16_t version, const ClientIdentity& client,
@@ -111,6 +113,8 @@ class ClassicGroup {
   absl::Duration LongestRebalance() const;
 
   MakeId make_id_;
+  const absl::Duration initial_delay_;
+  std::optional<absl::Duration> delayed_until_;  // set during the initial delay
   State state_ = State::kEmpty;
   int32_t generation_ = 0;
   std::string protocol_type_;

@@ -15,10 +15,6 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-constexpr int32_t kMaxSessionMs = 1'800'000;
-// Maximum size of the metadata of a committed offset, as in Kafka.
-constexpr std::size_t kMaxMetadataBytes = 4096;
-
 // Returns a topic response without partitions, identified by name or id as in the request.
 template <typename Response, typename Known>
 Response TopicLike(const Known& topic) {
@@ -91,7 +87,8 @@ void Groups::Change(const std::string& name, const std::function<void(ClassicGro
     // The timestamp makes the id unique across restarts.
     return fmt::format("{}-{:x}-{}", client.id, engine_->log_time().Now().wall_ms, ++last_member_);
   };
-  const auto found = groups_.try_emplace(name, make_id).first;
+  const auto delay = absl::Milliseconds(settings_->Number("group.initial.rebalance.delay.ms"));
+  const auto found = groups_.try_emplace(name, make_id, delay).first;
   const bool was_held = found->second.has_members();
   change(&found->second);
   if (was_held && !found->second.has_members()) engine_->offsets()->Leave(name);
@@ -138,7 +135,8 @@ void Groups::Join(Exchange exchange, const JoinGroupRequest& request) {
     exchange.Answer(std::move(response));
   };
   if (request.group_id.empty()) return refuse(ErrorCode::kInvalidGroupId);
-  if (request.session_timeout_ms <= 0 || request.session_timeout_ms > kMaxSessionMs) {
+  if (request.session_timeout_ms < settings_->Number("group.min.session.timeout.ms") ||
+      request.session_timeout_ms > settings_->Number("group.max.session.timeout.ms")) {
     return refuse(ErrorCode::kInvalidSessionTimeout);
   }
   const absl::Status has_offsets = engine_->shares()->CheckHasOffsets(request.group_id);
@@ -263,7 +261,7 @@ OffsetCommitResponse Groups::Commit(
       answer.index = partition.index;
       answer.error_code = checked != ErrorCode::kNone ? checked : found.Check(partition.index);
       if (answer.error_code != ErrorCode::kNone) continue;
-      if (partition.committed_metadata.value_or("").size() > kMaxMetadataBytes) {
+      if (std::ssize(partition.committed_metadata.value_or("")) > max_metadata_bytes_) {
         answer.error_code = ErrorCode::kOffsetMetadataTooLarge;
         continue;
       }

@@ -33,6 +33,8 @@ class Groups {
          TransactionCoordinator* transactions, net::Loop* loop)
       : engine_(engine),
         topics_(topics),
+        settings_(&configs->settings()),
+        max_metadata_bytes_(settings_->Number("offset.metadata.max.bytes")),
         transactions_(transactions),
         loop_(loop),
         store_(engine, loop, [this](const std::string& group) { return NotesOf(group); }),
@@ -112,6 +114,8 @@ class Groups {
 
   internal::Engine* const engine_;
   TopicFinder* const topics_;
+  const BrokerSettings* const settings_;
+  const int64_t max_metadata_bytes_;
   TransactionCoordinator* const transactions_;
   net::Loop* const loop_;
   MemberStore store_;

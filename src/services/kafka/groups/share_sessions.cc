@@ -378,7 +378,9 @@ void ShareSessions::Try(const std::shared_ptr<Waiting>& fetch) {
     // The partition's leader and the ACLs may have changed since the partition was added to the
     // session.
     const std::string& topic = *part.locks.of().topic->name();
-    const bool is_led = brokers_->LeaderOf(topic, id.second) == session->name.broker;
+    const bool is_led =
+        brokers_->topology()->ReplicasOf(*part.locks.of().topic, id.second).leader ==
+        session->name.broker;
     if (is_led && acls_->Allow(session->owner, AclOperation::kRead, AclResource::kTopic, topic)) {
       sources.push_back({part.locks.of(), max_locks - part.locks.size()});
       continue;

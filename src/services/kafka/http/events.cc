@@ -81,7 +81,7 @@ absl::StatusOr<std::string> FindKey(std::string_view value, std::string_view poi
 
 net::HttpResponse AppendEvents(const net::HttpRequest& request,
                                const std::shared_ptr<internal::Engine>& engine,
-                               const std::string& name, int32_t num_partitions) {
+                               const std::string& name, const TopicOptions& defaults) {
   if (request.Header("content-encoding") != nullptr) {
     return Refuse(415, "the body is compressed; send it without Content-Encoding");
   }
@@ -109,7 +109,7 @@ net::HttpResponse AppendEvents(const net::HttpRequest& request,
     }
     records.push_back(record);
   }
-  const absl::StatusOr<Topic> topic = OpenToAppend(engine, name, num_partitions);
+  const absl::StatusOr<Topic> topic = OpenToAppend(engine, name, defaults);
   return topic.ok() ? AppendAll(records, *topic) : Refuse(topic.status());
 }
 
@@ -154,7 +154,8 @@ void RequireToken(const std::string& token, std::vector<net::HttpRoute>* routes)
 
 std::vector<net::HttpRoute> EventRoutes(const std::map<std::string, std::string>& tokens,
                                         const std::shared_ptr<internal::Engine>& engine,
-                                        int32_t num_partitions, const Acls* acls, net::Loop* loop) {
+                                        const TopicOptions& defaults, const Acls* acls,
+                                        net::Loop* loop) {
   std::vector<net::HttpRoute> routes;
   for (const auto& [topic, token] : tokens) {
     const bool has_token = !token.empty();
@@ -164,7 +165,7 @@ std::vector<net::HttpRoute> EventRoutes(const std::map<std::string, std::string>
         return reply(Refuse(403, "this user lacks the Write permission on topic " + name));
       }
       loop->RunBlocking([=, request = std::move(request), reply = std::move(reply)]() mutable {
-        reply(AppendEvents(request, engine, name, num_partitions));
+        reply(AppendEvents(request, engine, name, defaults));
       });
     };
     routes.push_back({"POST", "/topics/" + topic, append, kMaxEventsBodyBytes});

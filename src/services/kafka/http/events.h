@@ -16,10 +16,11 @@
 namespace eventlog::inline v1::kafka {
 
 // Returns the ingestion routes. `tokens` maps each topic to the token that senders must present.
-// `num_partitions` applies to topics that are created on demand. `loop` and `acls` must outlive the
+// `defaults` apply to topics that are created on demand. `loop` and `acls` must outlive the
 // routes.
 std::vector<net::HttpRoute> EventRoutes(const std::map<std::string, std::string>& tokens,
                                         const std::shared_ptr<internal::Engine>& engine,
-                                        int32_t num_partitions, const Acls* acls, net::Loop* loop);
+                                        const TopicOptions& defaults, const Acls* acls,
+                                        net::Loop* loop);
 
 }  // namespace eventlog::inline v1::kafka

@@ -104,7 +104,7 @@ net::HttpResponse AppendAll(absl::Span<const ProducerRecord> records, const Topi
 
 net::HttpResponse AppendRecords(std::string_view body,
                                 const std::shared_ptr<internal::Engine>& engine,
-                                const std::string& topic, int32_t num_partitions) {
+                                const std::string& topic, const TopicOptions& defaults) {
   const auto texts = text::SplitRecords(body, kMaxRequestRecords);
   if (!texts.ok()) return Refuse(texts.status());
   const auto parsed = ParseRecords(*texts);
@@ -114,7 +114,7 @@ net::HttpResponse AppendRecords(std::string_view body,
   for (const text::JsonRecord& each : *parsed) {
     records.push_back({each.ToProducerRecord(), each.force});
   }
-  return AppendResponse(AppendAllAsClient(engine, topic, num_partitions, records), records.size());
+  return AppendResponse(AppendAllAsClient(engine, topic, defaults, records), records.size());
 }
 
 net::HttpResponse ReadRecords(const net::HttpRequest::Fields& parameters,

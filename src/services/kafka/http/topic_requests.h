@@ -32,7 +32,7 @@ absl::Status AtRecord(std::size_t index, std::size_t count, const absl::Status& 
 // AppendAllAsClient. Auto-creates the topic only if the body is valid.
 net::HttpResponse AppendRecords(std::string_view body,
                                 const std::shared_ptr<internal::Engine>& engine,
-                                const std::string& topic, int32_t num_partitions);
+                                const std::string& topic, const TopicOptions& defaults);
 
 // Streams the committed records that the parameters select. The response has no size limit and is
 // produced as fast as the client reads it. `loop` must outlive the response.

@@ -41,16 +41,16 @@ Cluster ClusterOf(const ReplicaSetDescription& set, const net::Peer& peer) {
       set.replicas, [](const auto& member) { return member.is_leader && member.is_online; });
   for (const ReplicaDescription& member : set.replicas) {
     const int32_t id = BrokerIdOf(member.id);
-    cluster.replicas.push_back(id);
-    if (member.is_in_sync) cluster.in_sync.push_back(id);
-    if (!member.is_online) cluster.offline.push_back(id);
+    cluster.replicas.all.push_back(id);
+    if (member.is_in_sync) cluster.replicas.in_sync.push_back(id);
+    if (!member.is_online) cluster.replicas.offline.push_back(id);
     // A replica that is cut off lists the others anyway, so that its clients can turn to them.
     const bool is_listed = member.is_online || !set.is_ready || !hears_leader;
     const std::optional<Broker> broker = BrokerOf(member, peer);
     if (!broker.has_value() || !is_listed) continue;
     cluster.brokers.push_back(*broker);
     const bool serves = member.id == set.self ? set.is_ready : member.is_online;
-    if (member.is_leader && serves) cluster.controller = id;
+    if (member.is_leader && serves) cluster.controller = cluster.replicas.leader = id;
   }
   return cluster;
 }

@@ -87,12 +87,14 @@ class Exchange {
     frame_ = net::Pinned(std::move(body));
     body_ = frame_.bytes;
   }
-  // Registers `change` to modify the response before it is sent. The response must have the type
-  // Response.
+  // Registers `change` to modify the response before it is sent, and before any earlier `change`
+  // does. The response must have the type Response.
   template <typename Response>
   void ChangeResponse(absl::AnyInvocable<void(Response*)> change) {
-    change_response_ = [change = std::move(change)](std::any answer) mutable {
+    change_response_ = [change = std::move(change),
+                        earlier = std::move(change_response_)](std::any answer) mutable {
       change(std::any_cast<Response*>(answer));
+      if (earlier) earlier(answer);
     };
   }
   // Returns a reference that keeps the request's bytes alive, for callers that need them after this
@@ -115,6 +117,14 @@ class Exchange {
   void ChangeReply(absl::FunctionRef<net::FrameServer::Reply(net::FrameServer::Reply)> change) {
     reply_ = change(std::move(reply_));
     peer_.reader.reset();
+  }
+  // Makes the exchange close the connection when the request has been handled.
+  void CloseInsteadOfAnswer() {
+    ChangeReply([](net::FrameServer::Reply reply) -> net::FrameServer::Reply {
+      return [reply = std::move(reply)](const std::optional<net::Answer>&) mutable {
+        reply(std::nullopt);
+      };
+    });
   }
   // Makes the ApiVersions response use version 0, which every client understands.
   void UseOldestVersion() { version_ = 0; }

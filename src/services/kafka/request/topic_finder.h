@@ -3,8 +3,10 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -51,6 +53,20 @@ class TopicFinder {
   template <typename Topic>
   Found Find(const Topic& topic) EVENTLOG_LOCKS(ids_mutex_) {
     return topic.name.empty() ? ById(topic.topic_id) : ByName(topic.name);
+  }
+  // Returns the name of the topic that an element of a message identifies. Returns nullopt for an
+  // unknown id, and if the element identifies nothing.
+  template <typename Element>
+  std::optional<std::string> NameOf(const Element& element) EVENTLOG_LOCKS(ids_mutex_) {
+    std::optional<std::string> name;
+    if constexpr (std::is_same_v<Element, std::string>) return element;
+    if constexpr (requires { element.topic_name; }) return element.topic_name;
+    if constexpr (requires { element.name; }) name = element.name;
+    if (name.has_value() && !name->empty()) return name;
+    if constexpr (requires { element.topic_id; }) {
+      if (const auto topic = ById(element.topic_id).topic) return *topic->name();
+    }
+    return std::nullopt;
   }
 
   // Returns the topic's Kafka id. A topic that is deleted and recreated has a different id.

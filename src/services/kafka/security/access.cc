@@ -100,13 +100,15 @@ class RequestAuthorizer {
     return needs_cluster ? Check(AclResource::kCluster, std::string(kClusterName))
                          : ErrorCode::kNone;
   }
-  std::optional<std::string> NameOrTopicOf(std::optional<std::string> name, const Uuid* id) const {
-    if (name.has_value() && !name->empty()) return name;
-    const auto topic = id == nullptr ? nullptr : topics_->ById(*id).topic;
-    return topic == nullptr ? std::nullopt : std::optional(*topic->name());
-  }
+  // Returns the resource name of a request element, or nullopt for an unknown topic id.
   template <typename Element>
-  std::optional<std::string> NameOf(const Element& element) const;
+  std::optional<std::string> NameOf(const Element& element) const {
+    if constexpr (requires { element.group_id; }) {
+      return element.group_id;
+    } else {
+      return topics_->NameOf(element);
+    }
+  }
   template <typename Topic>
   bool IsHidden(const Topic& topic) const {
     return Check(AclResource::kTopic, NameOf(topic)) != ErrorCode::kNone;
@@ -122,26 +124,6 @@ class RequestAuthorizer {
   const Needs* needs_;
   Principal who_;
 };
-
-// Returns the resource name of a request element, or nullopt for an unknown topic id.
-template <typename Element>
-std::optional<std::string> RequestAuthorizer::NameOf(const Element& element) const {
-  if constexpr (std::is_same_v<Element, std::string>) {
-    return element;
-  } else if constexpr (requires { element.group_id; }) {
-    return element.group_id;
-  } else if constexpr (requires {
-                         element.name;
-                         element.topic_id;
-                       }) {
-    return NameOrTopicOf(element.name, &element.topic_id);
-  } else if constexpr (requires { element.name; }) {
-    return NameOrTopicOf(element.name, nullptr);
-  } else if constexpr (requires { element.topic_name; }) {
-    return element.topic_name;
-  }
-  return std::nullopt;
-}
 
 template <typename Request>
 ErrorCode RequestAuthorizer::CheckAll(const Request& request) const {

@@ -150,7 +150,17 @@ absl::Status Acls::Load() {
   return absl::OkStatus();
 }
 
+void Acls::Declare(std::vector<Acl> acls) {
+  declared_.creations = std::move(acls);
+  Create(declared_);
+}
+
 void Acls::Reset() {
+  DeleteAll();
+  Create(declared_);
+}
+
+void Acls::DeleteAll() {
   internal::MutexLock changing(&change_mutex_);
   std::map<Resource, std::set<Acl>> forgotten;
   {

@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <vector>
 
 #include "base/mutex.h"
 #include "kafka/protocol/acl_messages.h"
@@ -56,7 +57,9 @@ class Acls {
   // Create and Delete block on disk I/O.
   CreateAclsResponse Create(const CreateAclsRequest& request);
   DeleteAclsResponse Delete(const DeleteAclsRequest& request) EVENTLOG_LOCKS(mutex_);
-  // Deletes all ACLs, when a test resets the broker.
+  // Creates the ACLs that a test has declared. Call it once, before the first request.
+  void Declare(std::vector<Acl> acls);
+  // Leaves only the declared ACLs, when a test resets the broker.
   void Reset();
 
  private:
@@ -69,11 +72,13 @@ class Acls {
   // Returns kNone if ACLs are enabled and the filter is valid.
   ErrorCode Check(const AclFilter& filter, std::optional<std::string>* why) const;
   std::set<Acl> Find(const AclFilter& filter) const EVENTLOG_LOCKS(mutex_);
+  void DeleteAll() EVENTLOG_LOCKS(change_mutex_) EVENTLOG_LOCKS(mutex_);
 
   StateTopic state_topic_;
   internal::Mutex change_mutex_;  // held while writing a change; acquired before mutex_
   bool is_enforced_ = false;
   std::set<std::string> super_users_;
+  CreateAclsRequest declared_;
   mutable internal::Mutex mutex_;
   std::map<Resource, std::set<Acl>> acls_ ABSL_GUARDED_BY(mutex_);
 };

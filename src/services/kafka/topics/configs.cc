@@ -149,13 +149,11 @@ DescribeConfigsResponse Configs::Describe(const DescribeConfigsRequest& request,
     if (wanted.type == ResourceType::kBroker && wanted.name != kAllBrokers) {
       const Broker broker = FindBroker(brokers_->Describe(peer), wanted.name).value_or(Broker());
       values["broker.id"] = values["node.id"] = wanted.name;
-      values["num.partitions"] = std::to_string(num_partitions_);
+      values.insert(settings_->values().begin(), settings_->values().end());
+      values["default.replication.factor"] = std::to_string(brokers_->FactorOf({}));
       if (const internal::Replicas* const replicas = engine_->replicator().replicas()) {
-        const ReplicaSetDescription set = replicas->Describe();
-        values["default.replication.factor"] = std::to_string(set.replicas.size());
-        values["min.insync.replicas"] = std::to_string(set.min_in_sync);
+        values["min.insync.replicas"] = std::to_string(replicas->Describe().min_in_sync);
       }
-      if (!auto_creates_) values["auto.create.topics.enable"] = "false";
       values["advertised.listeners"] =
           "CLIENTS://" + net::Address{broker.host, static_cast<uint16_t>(broker.port)}.ToString();
     }
@@ -253,9 +251,7 @@ Configs::Outcome Configs::Apply(const Resource& resource, const std::vector<Conf
       return Refuse(ErrorCode::kInvalidRequest, config.name + " cannot be changed");
     }
     if (!config.value.has_value()) continue;
-    KnownConfig allowed = *known;
-    const bool is_tests_time = engine_->options().memory && known->name.ends_with(".ms");
-    if (is_tests_time) allowed.least = std::min<int64_t>(allowed.least, 1);
+    const KnownConfig allowed = engine_->options().memory ? ForTests(*known) : *known;
     const absl::Status good = CheckConfigValue(allowed, *config.value);
     if (!good.ok()) return Refuse(ErrorCode::kInvalidConfig, std::string(good.message()));
   }
@@ -319,11 +315,13 @@ ListConfigResourcesResponse Configs::List(const ListConfigResourcesRequest& requ
 std::optional<std::string> Configs::TextOfGroup(const std::string& group,
                                                 std::string_view name) const {
   internal::MutexLock lock(&mutex_);
-  const auto values = set_.find({ResourceType::kGroup, group});
-  if (values == set_.end()) return std::nullopt;
-  const auto value = values->second.find(std::string(name));
-  if (value == values->second.end()) return std::nullopt;
-  return value->second;
+  if (const auto own = set_.find({ResourceType::kGroup, group}); own != set_.end()) {
+    const auto value = own->second.find(std::string(name));
+    if (value != own->second.end()) return value->second;
+  }
+  const auto setting = settings_->values().find(std::string(kGroupSettings).append(name));
+  if (setting == settings_->values().end()) return std::nullopt;
+  return setting->second;
 }
 
 std::optional<int64_t> Configs::OfGroup(const std::string& group, std::string_view name) const {

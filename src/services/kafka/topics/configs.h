@@ -11,11 +11,11 @@
 
 #include "base/mutex.h"
 #include "engine/engine.h"
-#include "eventlog/kafka_server.h"
 #include "kafka/protocol/admin_messages.h"
 #include "kafka/protocol/cluster_messages.h"
 #include "kafka/request/brokers.h"
 #include "kafka/request/topic_finder.h"
+#include "kafka/topics/broker_settings.h"
 #include "kafka/topics/topic_configs.h"
 
 namespace eventlog::inline v1::kafka {
@@ -27,22 +27,18 @@ std::vector<DescribeConfigsResponse::Entry> DescribeTopicConfigs(
 // Thread-safe. Functions that change topics block on disk I/O.
 class Configs {
  public:
-  // Some of the options are reported as broker configs.
   Configs(internal::Engine* engine, TopicFinder* topics, const Brokers* brokers,
-          const KafkaServerOptions& options)
-      : engine_(engine),
-        topics_(topics),
-        brokers_(brokers),
-        num_partitions_(options.num_partitions),
-        auto_creates_(options.auto_create_topics) {}
+          const BrokerSettings* settings)
+      : engine_(engine), topics_(topics), brokers_(brokers), settings_(settings) {}
 
+  const BrokerSettings& settings() const { return *settings_; }
   DescribeConfigsResponse Describe(const DescribeConfigsRequest& request,
                                    const net::Peer& peer) const EVENTLOG_LOCKS(mutex_);
   AlterConfigsResponse Change(const IncrementalAlterConfigsRequest& request) EVENTLOG_LOCKS(mutex_);
   AlterConfigsResponse Replace(const AlterConfigsRequest& request) EVENTLOG_LOCKS(mutex_);
   ListConfigResourcesResponse List(const ListConfigResourcesRequest& request,
                                    int16_t version) const;
-  // Returns the value that clients have set for a group config, or nullopt.
+  // Returns the value that clients or the broker settings have set for a group config, or nullopt.
   std::optional<std::string> TextOfGroup(const std::string& group, std::string_view name) const;
   // Like TextOfGroup, but parses the value as an integer.
   std::optional<int64_t> OfGroup(const std::string& group, std::string_view name) const;
@@ -74,8 +70,7 @@ class Configs {
   internal::Engine* const engine_;
   TopicFinder* const topics_;
   const Brokers* const brokers_;
-  const int32_t num_partitions_;
-  const bool auto_creates_;
+  const BrokerSettings* const settings_;
   mutable internal::Mutex mutex_;
   // the configs that clients have set for brokers and groups
   std::map<Resource, ConfigValues> set_ ABSL_GUARDED_BY(mutex_);

@@ -11,6 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "base/text.h"
+#include "catalog/topic_config.h"
 
 namespace eventlog::inline v1::kafka {
 namespace {
@@ -97,10 +98,12 @@ constexpr KnownConfig kBrokerConfigs[] = {
     {"auto.create.topics.enable", Type::kBoolean, "true", Use::kFixed},
     {"broker.id", Type::kInt, "1", Use::kFixed},
     {"compression.type", Type::kString, "producer", Use::kFixed},
-    {"default.replication.factor", Type::kInt, "1", Use::kFixed},
+    {"default.replication.factor", Type::kInt, "1", Use::kFixed, {}, 1},
     {"delete.topic.enable", Type::kBoolean, "true", Use::kFixed},
     {"follower.replication.throttled.rate", Type::kLong, kNever},
-    {"group.max.session.timeout.ms", Type::kInt, "1800000", Use::kFixed},
+    {"group.initial.rebalance.delay.ms", Type::kInt, "0", Use::kFixed, {}, 0},
+    {"group.max.session.timeout.ms", Type::kInt, "1800000", Use::kFixed, {}, 1},
+    {"group.min.session.timeout.ms", Type::kInt, "1", Use::kFixed, {}, 0},
     {"leader.replication.throttled.rate", Type::kLong, kNever},
     {"log.cleaner.threads", Type::kInt, "1"},
     {"log.cleanup.policy", Type::kList, "delete", Use::kFixed},
@@ -110,10 +113,14 @@ constexpr KnownConfig kBrokerConfigs[] = {
     {"message.max.bytes", Type::kInt, "1048588", Use::kFixed},
     {"min.insync.replicas", Type::kInt, "1", Use::kFixed},
     {"node.id", Type::kInt, "1", Use::kFixed},
-    {"num.partitions", Type::kInt, "1", Use::kFixed},
+    {"num.partitions", Type::kInt, "1", Use::kFixed, {}, 1, internal::kMaxPartitions},
+    {"offset.metadata.max.bytes", Type::kInt, "4096", Use::kFixed, {}, 0},
+    {"offsets.retention.minutes", Type::kInt, "2147483647", Use::kFixed, {}, 1},
     {"offsets.topic.replication.factor", Type::kInt, "1", Use::kFixed},
     {"replica.alter.log.dirs.io.max.bytes.per.second", Type::kLong, kNever},
     {"sasl.kerberos.min.time.before.relogin", Type::kLong, "60000"},
+    {"transaction.max.timeout.ms", Type::kInt, "900000", Use::kFixed, {}, 1},
+    {"transactional.id.expiration.ms", Type::kInt, "604800000", Use::kFixed, {}, 1},
 };
 
 constexpr KnownConfig kGroupConfigs[] = {
@@ -173,6 +180,20 @@ std::string_view BrokerConfigFor(std::string_view topic_config) {
       std::find_if(std::begin(kBrokerNames), std::end(kBrokerNames),
                    [topic_config](const auto& names) { return names.first == topic_config; });
   return found == std::end(kBrokerNames) ? std::string_view() : found->second;
+}
+
+std::string_view TopicConfigFor(std::string_view broker_config) {
+  // Kafka does not list these two as synonyms, because they have no default.
+  if (broker_config == "log.retention.ms") return "retention.ms";
+  if (broker_config == "log.roll.ms") return "segment.ms";
+  const auto found = std::ranges::find_if(
+      kBrokerNames, [broker_config](const auto& names) { return names.second == broker_config; });
+  return found == std::end(kBrokerNames) ? std::string_view() : found->first;
+}
+
+KnownConfig ForTests(KnownConfig config) {
+  if (config.name.ends_with(".ms")) config.least = std::min<int64_t>(config.least, 1);
+  return config;
 }
 
 std::optional<absl::Time> ParseShareReset(const std::string& text, absl::Time now) {

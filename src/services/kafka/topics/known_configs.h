@@ -25,6 +25,8 @@ inline constexpr std::string_view kShareLimitConfig = "share.delivery.count.limi
 inline constexpr std::string_view kShareIsolationConfig = "share.isolation.level";
 inline constexpr std::string_view kShareMaxLocksConfig = "share.partition.max.record.locks";
 inline constexpr std::string_view kShareResetConfig = "share.auto.offset.reset";
+// With this prefix, the name of a group config is that of the broker setting with its default.
+inline constexpr std::string_view kGroupSettings = "group.";
 
 struct KnownConfig {
   // The config types of DescribeConfigs.
@@ -58,6 +60,10 @@ absl::Span<const KnownConfig> KnownConfigs(ResourceType type);
 const KnownConfig* FindKnownConfig(ResourceType type, std::string_view name);
 // Returns the broker config that provides a topic config's default, or an empty string.
 std::string_view BrokerConfigFor(std::string_view topic_config);
+// Returns the topic config whose default a broker config sets, or an empty string.
+std::string_view TopicConfigFor(std::string_view broker_config);
+// Returns the config without its minimum, if that would make a test wait.
+KnownConfig ForTests(KnownConfig config);
 // Parses a kShareResetConfig value (earliest, latest or by_duration:P1DT2H30M) into the timestamp
 // at which a share group starts in a new topic. Returns nullopt if it is invalid.
 std::optional<absl::Time> ParseShareReset(const std::string& text, absl::Time now);

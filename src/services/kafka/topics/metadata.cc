@@ -12,26 +12,29 @@ namespace {
 constexpr int32_t kAllOfTopic = 0b1101'1111'1000;
 constexpr int32_t kAllOfCluster = 0b1'1111'1010'0000;
 
-void PlaceOnReplicas(const Cluster& cluster, MetadataResponse::Partition* partition) {
-  const bool has_leader = cluster.controller != Cluster::kNoBroker;
-  partition->error_code = has_leader ? ErrorCode::kNone : ErrorCode::kLeaderNotAvailable;
-  partition->leader_id = cluster.controller;
+MetadataResponse::Partition DescribePartition(int32_t index, int32_t known_epoch,
+                                              const Cluster& cluster, PartitionReplicas replicas) {
+  const bool has_leader = replicas.leader != kNoBroker;
+  MetadataResponse::Partition partition;
+  partition.index = index;
+  partition.error_code = has_leader ? ErrorCode::kNone : ErrorCode::kLeaderNotAvailable;
+  partition.leader_id = replicas.leader;
   // A follower can know the leader before it has applied its epoch.
-  if (has_leader) partition->leader_epoch = std::max(partition->leader_epoch, cluster.epoch);
-  partition->replica_nodes = cluster.replicas;
-  partition->isr_nodes = cluster.in_sync;
-  partition->offline_replicas = cluster.offline;
+  partition.leader_epoch = has_leader ? std::max(known_epoch, cluster.epoch) : known_epoch;
+  partition.replica_nodes = std::move(replicas.all);
+  partition.isr_nodes = std::move(replicas.in_sync);
+  partition.offline_replicas = std::move(replicas.offline);
+  return partition;
 }
 
 }  // namespace
 
 Metadata::Metadata(internal::Engine* engine, TopicFinder* topics, const Brokers* brokers,
-                   const KafkaServerOptions& options)
+                   const BrokerSettings* settings)
     : engine_(engine),
       topics_(topics),
       brokers_(brokers),
-      num_partitions_(options.num_partitions),
-      auto_creates_(options.auto_create_topics),
+      settings_(settings),
       id_(engine->log_id().ToBase64()) {}
 
 MetadataResponse Metadata::Describe(const MetadataRequest& request, int16_t version,
@@ -66,8 +69,9 @@ MetadataResponse::Topic Metadata::DescribeTopic(const Cluster& cluster,
   topic.topic_id = wanted.topic_id;
   const std::string name = wanted.name.value_or("");
   TopicFinder::Found found = name.empty() ? topics_->ById(wanted.topic_id) : topics_->ByName(name);
-  if (found.error_code == ErrorCode::kUnknownTopicOrPartition && create && auto_creates_) {
-    auto created = engine_->topic_manager()->OpenTopic(name, {.partitions = num_partitions_});
+  if (found.error_code == ErrorCode::kUnknownTopicOrPartition && create &&
+      settings_->IsOn("auto.create.topics.enable")) {
+    auto created = engine_->topic_manager()->OpenTopic(name, settings_->topic_defaults());
     found.error_code = CodeOf(created.status());
     if (found.error_code == ErrorCode::kNotLeaderOrFollower ||
         found.error_code == ErrorCode::kRequestTimedOut) {
@@ -82,17 +86,10 @@ MetadataResponse::Topic Metadata::DescribeTopic(const Cluster& cluster,
   topic.name = *found.topic->name();
   topic.topic_id = topics_->IdOf(*found.topic);
   topic.is_internal = TopicFinder::IsInternal(*found.topic);
-  for (std::size_t i = 0; i < found.topic->partitions().size(); ++i) {
-    MetadataResponse::Partition& partition = topic.partitions.emplace_back();
-    partition.index = static_cast<int32_t>(i);
-    partition.leader_epoch = found.topic->partition(partition.index)->leader_epoch();
-    if (cluster.is_replicated) {
-      PlaceOnReplicas(cluster, &partition);
-      continue;
-    }
-    partition.leader_id = brokers_->LeaderOf(*topic.name, partition.index);
-    partition.replica_nodes = {partition.leader_id};
-    partition.isr_nodes = {partition.leader_id};
+  for (int32_t i = 0; i < std::ssize(found.topic->partitions()); ++i) {
+    topic.partitions.push_back(DescribePartition(i, found.topic->partition(i)->leader_epoch(),
+                                                 cluster,
+                                                 brokers_->ReplicasOf(cluster, *found.topic, i)));
   }
   return topic;
 }
@@ -159,6 +156,7 @@ DescribeTopicPartitionsResponse Metadata::DescribePartitions(
     for (std::size_t i = first; i < known.partitions.size() && left > 0; ++i, --left) {
       DescribeTopicPartitionsResponse::Partition& partition = topic.partitions.emplace_back();
       partition.index = known.partitions[i].index;
+      partition.error_code = known.partitions[i].error_code;
       partition.leader_id = known.partitions[i].leader_id;
       partition.leader_epoch = known.partitions[i].leader_epoch;
       partition.replica_nodes = known.partitions[i].replica_nodes;

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "engine/engine.h"
-#include "eventlog/kafka_server.h"
 #include "kafka/protocol/cluster_messages.h"
 #include "kafka/request/brokers.h"
 #include "kafka/request/topic_finder.h"
+#include "kafka/topics/broker_settings.h"
 #include "net/frame_server.h"
 
 namespace eventlog::inline v1::kafka {
@@ -18,7 +18,7 @@ namespace eventlog::inline v1::kafka {
 class Metadata {
  public:
   Metadata(internal::Engine* engine, TopicFinder* topics, const Brokers* brokers,
-           const KafkaServerOptions& options);
+           const BrokerSettings* settings);
 
   MetadataResponse Describe(const MetadataRequest& request, int16_t version, const net::Peer& peer);
   // Checks the cluster id and node id in the request. Returns kRebootstrapRequired if they identify
@@ -41,8 +41,7 @@ class Metadata {
   internal::Engine* const engine_;
   TopicFinder* const topics_;
   const Brokers* const brokers_;
-  const int32_t num_partitions_;
-  const bool auto_creates_;
+  const BrokerSettings* const settings_;
   const std::string id_;
 };
 

@@ -1,6 +1,7 @@
 #include "kafka/topics/placement.h"
 
 #include <algorithm>
+#include <numeric>
 #include <string_view>
 #include <vector>
 
@@ -16,8 +17,10 @@ bool Placement::Exists(const std::string& topic, int32_t partition) const {
   return topics_->ByName(topic).Check(partition) == ErrorCode::kNone;
 }
 
-DescribeLogDirsResponse Placement::DescribeLogDirs(const DescribeLogDirsRequest& request) const {
+DescribeLogDirsResponse Placement::DescribeLogDirs(const DescribeLogDirsRequest& request,
+                                                   const net::Peer& peer) const {
   DescribeLogDirsResponse response;
+  const Cluster cluster = brokers_->Describe(peer);
   DescribeLogDirsResponse::Result& directory = response.results.emplace_back();
   directory.log_dir = this->directory();
   const auto add = [&](const std::string& name, const std::vector<int32_t>* wanted) {
@@ -29,8 +32,11 @@ DescribeLogDirsResponse Placement::DescribeLogDirs(const DescribeLogDirsRequest&
       const int32_t number = partition->name().identity.partition;
       const bool is_wanted =
           wanted == nullptr || std::find(wanted->begin(), wanted->end(), number) != wanted->end();
-      if (is_wanted) topic.partitions.push_back({number, partition->bytes()});
+      const std::vector<int32_t> hosts = brokers_->ReplicasOf(cluster, *found.topic, number).all;
+      const bool is_here = std::ranges::find(hosts, cluster.self) != hosts.end();
+      if (is_wanted && is_here) topic.partitions.push_back({number, partition->bytes()});
     }
+    if (topic.partitions.empty()) directory.topics.pop_back();
   };
   if (request.topics.has_value()) {
     for (const auto& topic : *request.topics) add(topic.name, &topic.partitions);
@@ -59,20 +65,35 @@ AlterReplicaLogDirsResponse Placement::AlterLogDirs(
   return response;
 }
 
+ErrorCode Placement::Elect(const std::string& topic, int32_t partition, bool prefers_first) const {
+  const TopicFinder::Found found = topics_->ByName(topic);
+  if (found.Check(partition) != ErrorCode::kNone) return ErrorCode::kUnknownTopicOrPartition;
+  if (prefers_first) return brokers_->topology()->ElectPreferred(*found.topic, partition);
+  const bool has_leader =
+      brokers_->topology()->ReplicasOf(*found.topic, partition).leader != kNoBroker;
+  return has_leader ? ErrorCode::kElectionNotNeeded : ErrorCode::kEligibleLeadersNotAvailable;
+}
+
 ElectLeadersResponse Placement::ElectLeaders(const ElectLeadersRequest& request) const {
+  constexpr int8_t kPreferred = 0;
+  const bool is_for_all = !request.topic_partitions.has_value();
+  auto wanted = request.topic_partitions.value_or(std::vector<TopicWith<int32_t>>());
+  for (const std::string& name : is_for_all ? topics_->Names() : std::vector<std::string>()) {
+    const auto topic = topics_->ByName(name).topic;
+    auto& partitions = wanted.emplace_back(TopicWith<int32_t>{name}).partitions;
+    partitions.resize(topic == nullptr ? 0 : topic->partitions().size());
+    std::iota(partitions.begin(), partitions.end(), 0);
+  }
   ElectLeadersResponse response;
-  // A request for all partitions needs no election: each already has its preferred leader.
-  if (!request.topic_partitions.has_value()) return response;
-  for (const auto& topic : *request.topic_partitions) {
+  for (const auto& topic : wanted) {
     auto& results = response.replica_election_results.emplace_back();
     results.name = topic.name;
     for (const int32_t partition : topic.partitions) {
-      const bool exists = Exists(topic.name, partition);
-      results.partitions.push_back(
-          {partition,
-           exists ? ErrorCode::kElectionNotNeeded : ErrorCode::kUnknownTopicOrPartition,
-           {}});
+      const ErrorCode code = Elect(topic.name, partition, request.election_type == kPreferred);
+      if (is_for_all && code == ErrorCode::kElectionNotNeeded) continue;
+      results.partitions.push_back({partition, code, {}});
     }
+    if (is_for_all && results.partitions.empty()) response.replica_election_results.pop_back();
   }
   return response;
 }
@@ -83,21 +104,24 @@ AlterPartitionReassignmentsResponse Placement::Reassign(
   const Cluster cluster = brokers_->Describe({});
   response.allow_replication_factor_change = request.allow_replication_factor_change;
   for (const auto& topic : request.topics) {
+    const TopicFinder::Found found = topics_->ByName(topic.name);
     auto& results = response.responses.emplace_back();
     results.name = topic.name;
     for (const auto& partition : topic.partitions) {
       auto& result = results.partitions.emplace_back();
       result.index = partition.index;
-      if (!Exists(topic.name, partition.index)) {
+      if (found.Check(partition.index) != ErrorCode::kNone) {
         result.error_code = ErrorCode::kUnknownTopicOrPartition;
       } else if (!partition.replicas.has_value()) {
         result.error_code = ErrorCode::kNoReassignmentInProgress;
-      } else if (!std::ranges::is_permutation(*partition.replicas, cluster.replicas)) {
+      } else if (!std::ranges::is_permutation(
+                     *partition.replicas,
+                     brokers_->ReplicasOf(cluster, *found.topic, partition.index).all)) {
         result.error_code = ErrorCode::kInvalidReplicaAssignment;
         result.error_message =
             cluster.is_replicated
                 ? "cannot reassign the partition: every replica stores all partitions"
-                : "cannot reassign the partition: the cluster has only one broker";
+                : "cannot reassign the partition: this server does not move replicas";
       }
     }
   }

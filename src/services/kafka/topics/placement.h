@@ -1,5 +1,5 @@
-// Describes partition placement and rejects reassignments: a broker stores all partitions in one
-// directory.
+// Describes partition placement, elects preferred leaders, and rejects reassignments. A broker
+// stores all its partitions in one directory.
 #pragma once
 
 #include <string>
@@ -18,7 +18,8 @@ class Placement {
   Placement(internal::Engine* engine, TopicFinder* topics, const Brokers* brokers)
       : engine_(engine), topics_(topics), brokers_(brokers) {}
 
-  DescribeLogDirsResponse DescribeLogDirs(const DescribeLogDirsRequest& request) const;
+  DescribeLogDirsResponse DescribeLogDirs(const DescribeLogDirsRequest& request,
+                                          const net::Peer& peer) const;
   AlterReplicaLogDirsResponse AlterLogDirs(const AlterReplicaLogDirsRequest& request) const;
   ElectLeadersResponse ElectLeaders(const ElectLeadersRequest& request) const;
   AlterPartitionReassignmentsResponse Reassign(
@@ -32,6 +33,7 @@ class Placement {
  private:
   std::string directory() const;
   bool Exists(const std::string& topic, int32_t partition) const;
+  ErrorCode Elect(const std::string& topic, int32_t partition, bool prefers_first) const;
 
   internal::Engine* const engine_;
   TopicFinder* const topics_;

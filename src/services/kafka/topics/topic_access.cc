@@ -27,13 +27,12 @@ namespace {
 constexpr int64_t kMaxClientRecordBytes = int64_t{100} << 20;
 
 // The caller must hold a Call.
-absl::StatusOr<std::shared_ptr<internal::TopicState>> FindOrAutoCreate(internal::Engine* engine,
-                                                                       const std::string& name,
-                                                                       int32_t num_partitions) {
+absl::StatusOr<std::shared_ptr<internal::TopicState>> FindOrAutoCreate(
+    internal::Engine* engine, const std::string& name, const TopicOptions& defaults) {
   EVENTLOG_RETURN_IF_ERROR(internal::CheckUserTopicName(name));
   auto topic = engine->topics().Find(name);
   if (topic.ok()) return topic;
-  return engine->topic_manager()->OpenTopic(name, {.partitions = num_partitions});
+  return engine->topic_manager()->OpenTopic(name, defaults);
 }
 
 // Appends the record as a batch whose timestamp type is LogAppendTime.
@@ -56,10 +55,10 @@ absl::StatusOr<RecordMetadata> AppendStamped(const internal::TopicState& topic, 
 }  // namespace
 
 absl::StatusOr<Topic> OpenToAppend(const std::shared_ptr<internal::Engine>& engine,
-                                   const std::string& name, int32_t num_partitions) {
+                                   const std::string& name, const TopicOptions& defaults) {
   const internal::Call call(engine.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  EVENTLOG_ASSIGN_OR_RETURN(auto topic, FindOrAutoCreate(engine.get(), name, num_partitions));
+  EVENTLOG_ASSIGN_OR_RETURN(auto topic, FindOrAutoCreate(engine.get(), name, defaults));
   return HandleAccess::Make<Topic>(internal::KeepWith(engine, std::move(topic)));
 }
 
@@ -95,10 +94,10 @@ absl::Status ClientRules::Check(const ClientRecord& client_record) const {
 
 absl::StatusOr<std::vector<RecordMetadata>> AppendAllAsClient(
     const std::shared_ptr<internal::Engine>& engine, const std::string& topic,
-    int32_t num_partitions, absl::Span<const ClientRecord> records) {
+    const TopicOptions& defaults, absl::Span<const ClientRecord> records) {
   const internal::Call call(engine.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  EVENTLOG_ASSIGN_OR_RETURN(const auto to, FindOrAutoCreate(engine.get(), topic, num_partitions));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto to, FindOrAutoCreate(engine.get(), topic, defaults));
   const internal::TopicConfig config = to->config();
   const ClientRules rules(config);
   std::vector<ProducerRecord> checked;
@@ -128,11 +127,12 @@ absl::StatusOr<std::vector<RecordMetadata>> AppendAllAsClient(
 }
 
 absl::StatusOr<RecordMetadata> AppendAsClient(const std::shared_ptr<internal::Engine>& engine,
-                                              const std::string& topic, int32_t num_partitions,
+                                              const std::string& topic,
+                                              const TopicOptions& defaults,
                                               const ProducerRecord& record, bool force) {
   const ClientRecord one = {record, force};
   EVENTLOG_ASSIGN_OR_RETURN(const std::vector<RecordMetadata> appended,
-                            AppendAllAsClient(engine, topic, num_partitions, {&one, 1}));
+                            AppendAllAsClient(engine, topic, defaults, {&one, 1}));
   return appended.front();
 }
 

@@ -18,10 +18,10 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Opens a topic for appending. A missing topic is auto-created with `num_partitions`, as for a
+// Opens a topic for appending. A missing topic is auto-created with `defaults`, as for a
 // Kafka producer. Returns the errors of Log::OpenTopic. Blocks on disk I/O.
 absl::StatusOr<Topic> OpenToAppend(const std::shared_ptr<internal::Engine>& engine,
-                                   const std::string& name, int32_t num_partitions);
+                                   const std::string& name, const TopicOptions& defaults);
 
 struct ClientRecord {
   ProducerRecord record = {};
@@ -49,11 +49,12 @@ class ClientRules {
 // limited.
 absl::StatusOr<std::vector<RecordMetadata>> AppendAllAsClient(
     const std::shared_ptr<internal::Engine>& engine, const std::string& topic,
-    int32_t num_partitions, absl::Span<const ClientRecord> records);
+    const TopicOptions& defaults, absl::Span<const ClientRecord> records);
 
 // Like AppendAllAsClient, for one record.
 absl::StatusOr<RecordMetadata> AppendAsClient(const std::shared_ptr<internal::Engine>& engine,
-                                              const std::string& topic, int32_t num_partitions,
+                                              const std::string& topic,
+                                              const TopicOptions& defaults,
                                               const ProducerRecord& record, bool force = false);
 
 // Reads a topic in partition and offset order, up to its current end. Skips the records of open and

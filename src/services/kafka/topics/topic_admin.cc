@@ -50,8 +50,7 @@ std::vector<Answer> ChangeEach(const std::vector<Topic>& topics, const Change& c
   return answers;
 }
 
-// Validates an explicit replica assignment. The broker ids are ignored: one broker stores
-// everything.
+// Validates an explicit replica assignment, except for its broker ids.
 ErrorCode CheckAssignments(const CreateTopicsRequest::Topic& topic, std::string* why) {
   if (topic.num_partitions != -1 || topic.replication_factor != -1) {
     *why =
@@ -71,6 +70,16 @@ ErrorCode CheckAssignments(const CreateTopicsRequest::Topic& topic, std::string*
       "the replica assignment must list each partition once, starting at 0, with at least one "
       "broker";
   return ErrorCode::kInvalidReplicaAssignment;
+}
+
+// The assignments must be valid.
+ReplicaRequest ReplicasWantedBy(const CreateTopicsRequest::Topic& topic) {
+  ReplicaRequest request = {.factor = topic.replication_factor};
+  request.assignment.resize(topic.assignments.size());
+  for (const auto& [partition, brokers] : topic.assignments) {
+    request.assignment[static_cast<std::size_t>(partition)] = brokers;
+  }
+  return request;
 }
 
 }  // namespace
@@ -113,21 +122,28 @@ CreateTopicsResponse::Topic TopicAdmin::CheckTopic(
   std::string why;
   const ErrorCode placed = assigned == 0 ? ErrorCode::kNone : CheckAssignments(wanted, &why);
   if (placed != ErrorCode::kNone) return fail(placed, why);
+  TopicOptions options = settings_->topic_defaults();
   int32_t partitions = assigned > 0 ? assigned : wanted.num_partitions;
-  if (partitions == -1) partitions = num_partitions_;
+  if (partitions == -1) partitions = options.partitions;
   if (partitions <= 0)
     return fail(ErrorCode::kInvalidPartitions, "the partition count must be at least 1");
   if (assigned == 0 && wanted.replication_factor != -1 && wanted.replication_factor < 1) {
     return fail(ErrorCode::kInvalidReplicationFactor, "the replication factor must be at least 1");
   }
-  TopicOptions options = {.partitions = partitions};
   for (const Config& config : wanted.configs) {
     if (!config.value.has_value()) {
       return fail(ErrorCode::kInvalidConfig, config.name + " needs a value");
     }
   }
-  const absl::Status status = SetTopicConfigs({}, wanted.configs, &options);
+  const absl::Status status = OverrideTopicConfigs(wanted.configs, &options);
   if (!status.ok()) return fail(ErrorCode::kInvalidConfig, MessageOf(status));
+  options.partitions = partitions;
+  const absl::Status placeable = brokers_->topology()->Request(ReplicasWantedBy(wanted), &options);
+  if (!placeable.ok()) {
+    return fail(
+        assigned > 0 ? ErrorCode::kInvalidReplicaAssignment : ErrorCode::kInvalidReplicationFactor,
+        MessageOf(placeable));
+  }
   const absl::StatusOr<internal::TopicConfig> config = internal::ConfigFromOptions(options);
   if (!config.ok()) return fail(ErrorCode::kInvalidConfig, MessageOf(config.status()));
   const absl::Status name = internal::CheckUserTopicName(wanted.name);
@@ -137,7 +153,7 @@ CreateTopicsResponse::Topic TopicAdmin::CheckTopic(
   }
   good->emplace_back(wanted.name, *config);
   answer.num_partitions = partitions;
-  answer.replication_factor = static_cast<int16_t>(brokers_->Describe({}).replicas.size());
+  answer.replication_factor = static_cast<int16_t>(brokers_->FactorOf(*config));
   answer.configs.emplace();
   for (auto& entry : DescribeTopicConfigs(wanted.name, *config)) {
     answer.configs->push_back({std::move(entry.name), std::move(entry.value), entry.read_only,
@@ -161,8 +177,9 @@ DeleteTopicsResponse::Result TopicAdmin::DeleteTopic(const DeleteTopicsRequest::
       wanted.name.has_value() ? topics_->ByName(*wanted.name) : topics_->ById(wanted.topic_id);
   result.name = wanted.name;
   result.topic_id = wanted.topic_id;
-  result.error_code = found.error_code;
-  if (found.topic == nullptr) return result;
+  const bool is_allowed = settings_->IsOn("delete.topic.enable");
+  result.error_code = is_allowed ? found.error_code : ErrorCode::kTopicDeletionDisabled;
+  if (result.error_code != ErrorCode::kNone) return result;
   result.name = *found.topic->name();
   result.topic_id = topics_->IdOf(*found.topic);
   const absl::Status status =
@@ -194,17 +211,32 @@ CreatePartitionsResponse::Result TopicAdmin::AddPartitions(
         "the new partition count must be greater than the current count of " + std::to_string(has);
     return result;
   }
-  if (wanted.assignments.has_value() && std::ssize(*wanted.assignments) != wanted.count - has) {
-    result.error_code = ErrorCode::kInvalidReplicaAssignment;
-    result.error_message = "the replica assignment must have one entry for each new partition";
-    return result;
+  TopicOptions options = {.partitions = wanted.count};
+  if (wanted.assignments.has_value()) {
+    result.error_message = MessageOf(ExtendAssignment(*found.topic, *wanted.assignments, &options));
+    if (result.error_message.has_value()) result.error_code = ErrorCode::kInvalidReplicaAssignment;
   }
-  if (validate_only) return result;
-  const absl::Status status = engine_->topic_manager()->AlterTopic(
-      wanted.name, {.partitions = wanted.count}, {.force = true});  // as Kafka does
+  if (validate_only || result.error_code != ErrorCode::kNone) return result;
+  const absl::Status status =
+      engine_->topic_manager()->AlterTopic(wanted.name, options, {.force = true});  // as Kafka does
   result.error_code = Specific(CodeOf(status), ErrorCode::kInvalidPartitions);
   result.error_message = MessageOf(status);
   return result;
+}
+
+absl::Status TopicAdmin::ExtendAssignment(
+    const internal::TopicState& topic, const std::vector<CreatePartitionsRequest::Assignment>& more,
+    TopicOptions* options) const {
+  ReplicaRequest request;
+  for (int32_t i = 0; i < std::ssize(topic.partitions()); ++i) {
+    request.assignment.push_back(brokers_->topology()->ReplicasOf(topic, i).all);
+  }
+  for (const auto& added : more) request.assignment.push_back(added.broker_ids);
+  if (std::ssize(request.assignment) == options->partitions) {
+    return brokers_->topology()->Request(request, options);
+  }
+  return absl::InvalidArgumentError(
+      "the replica assignment must have one entry for each new partition");
 }
 
 }  // namespace eventlog::inline v1::kafka

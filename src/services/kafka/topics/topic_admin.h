@@ -7,20 +7,16 @@
 #include "kafka/request/brokers.h"
 #include "kafka/request/test_hooks.h"
 #include "kafka/request/topic_finder.h"
+#include "kafka/topics/broker_settings.h"
 
 namespace eventlog::inline v1::kafka {
 
 // Thread-safe. All functions may block on disk I/O.
 class TopicAdmin {
  public:
-  // `num_partitions` is the default partition count for new topics.
   TopicAdmin(internal::Engine* engine, TopicFinder* topics, const Brokers* brokers,
-             TestHooks* hooks, int32_t num_partitions)
-      : engine_(engine),
-        topics_(topics),
-        brokers_(brokers),
-        hooks_(hooks),
-        num_partitions_(num_partitions) {}
+             TestHooks* hooks, const BrokerSettings* settings)
+      : engine_(engine), topics_(topics), brokers_(brokers), hooks_(hooks), settings_(settings) {}
 
   CreateTopicsResponse CreateTopics(const CreateTopicsRequest& request);
   DeleteTopicsResponse DeleteTopics(const DeleteTopicsRequest& request);
@@ -34,12 +30,16 @@ class TopicAdmin {
   DeleteTopicsResponse::Result DeleteTopic(const DeleteTopicsRequest::Topic& wanted);
   CreatePartitionsResponse::Result AddPartitions(const CreatePartitionsRequest::Topic& wanted,
                                                  bool validate_only);
+  // Adds the replicas of the topic's partitions, and those of the new ones, to *options.
+  absl::Status ExtendAssignment(const internal::TopicState& topic,
+                                const std::vector<CreatePartitionsRequest::Assignment>& more,
+                                TopicOptions* options) const;
 
   internal::Engine* const engine_;
   TopicFinder* const topics_;
   const Brokers* const brokers_;
   TestHooks* const hooks_;
-  const int32_t num_partitions_;
+  const BrokerSettings* const settings_;
 };
 
 }  // namespace eventlog::inline v1::kafka

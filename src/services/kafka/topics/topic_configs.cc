@@ -9,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "base/text.h"
 #include "eventlog/status_macros.h"
+#include "kafka/request/topology.h"
 #include "kafka/topics/known_configs.h"
 
 namespace eventlog::inline v1::kafka {
@@ -111,7 +112,7 @@ ConfigValues TopicConfigValues(const internal::TopicConfig& config) {
   }
   ConfigValues kept;
   for (auto& [name, value] : internal::ToConfigPairs(config)) {
-    if (name == kCompression && value != kLz4) continue;
+    if (name == kReplicasConfig || (name == kCompression && value != kLz4)) continue;
     const bool is_kept = name.starts_with(internal::kKafkaPrefix);
     (is_kept ? kept[name.substr(internal::kKafkaPrefix.size())] : values[name]) = std::move(value);
   }
@@ -150,6 +151,11 @@ absl::Status SetTopicConfigs(const internal::TopicConfig& before,
     EVENTLOG_RETURN_IF_ERROR(Keep(*FindKnownConfig(ResourceType::kTopic, name), value, options));
   }
   return absl::OkStatus();
+}
+
+absl::Status OverrideTopicConfigs(const std::vector<Config>& configs, TopicOptions* options) {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto before, internal::ConfigFromOptions(*options));
+  return SetTopicConfigs(before, configs, options);
 }
 
 absl::Status ResetTopicConfigs(TopicOptions* options) {

@@ -22,6 +22,8 @@ using ConfigValues = std::map<std::string, std::string>;  // config values, keye
 // InvalidArgument.
 absl::Status SetTopicConfigs(const internal::TopicConfig& before,
                              const std::vector<Config>& configs, TopicOptions* options);
+// Like SetTopicConfigs, for a new topic whose defaults are in *options.
+absl::Status OverrideTopicConfigs(const std::vector<Config>& configs, TopicOptions* options);
 // Resets all configs that Kafka clients know to their defaults.
 absl::Status ResetTopicConfigs(TopicOptions* options);
 // Returns all configs of a topic as clients have set them, including eventlog-specific ones.

@@ -18,9 +18,6 @@ namespace {
 using internal::MutexLock;
 using internal::WriterIdentity;
 
-// The maximum transaction timeout and the expiry time of unused transactional ids, as in Kafka.
-constexpr int32_t kMaxTimeoutMs = 15 * 60 * 1000;
-constexpr int64_t kForgetAfterMs = 7 * 24 * 3600 * 1000LL;
 // Each constant below is the first request version that has the described behavior.
 constexpr int16_t kEndRaisesEpoch = 5;          // EndTxn raises the producer epoch
 constexpr int16_t kProduceKnowsAbortable = 11;  // Produce supports TRANSACTION_ABORTABLE
@@ -56,16 +53,20 @@ ErrorCode CodeOfTransaction(internal::TransactionError error) {
   return ErrorCode::kNone;
 }
 
-bool IsUnused(const TransactionalId& id, const internal::LogMoment& now) {
-  return !id.is_open() && !id.is_decided() && now.log_ms - id.used().log_ms > kForgetAfterMs;
+bool IsUnused(const TransactionalId& id, const internal::LogMoment& now,
+              const TransactionLimits& limits) {
+  return !id.is_open() && !id.is_decided() &&
+         now.log_ms - id.used().log_ms > limits.id_expiration_ms;
 }
 
 }  // namespace
 
-TransactionCoordinator::TransactionCoordinator(internal::Engine* engine, Producers* producers)
+TransactionCoordinator::TransactionCoordinator(internal::Engine* engine, Producers* producers,
+                                               const TransactionLimits& limits)
     : TransactionLog(&engine->topics(), engine->storage().overlap()),
       engine_(engine),
       producers_(producers),
+      limits_(limits),
       state_topic_(engine, kTransactionStateTopic),
       is_loaded_(!engine->topics().Find(kTransactionStateTopic).ok()),
       has_ids_(is_loaded_.load()) {
@@ -201,7 +202,8 @@ InitProducerIdResponse TransactionCoordinator::Init(const InitProducerIdRequest&
   };
   if (name.empty()) return refuse(ErrorCode::kInvalidRequest);
   if (WhyUnsupported().has_value()) return refuse(kUnsupported);
-  if (request.transaction_timeout_ms <= 0 || request.transaction_timeout_ms > kMaxTimeoutMs) {
+  if (request.transaction_timeout_ms <= 0 ||
+      request.transaction_timeout_ms > limits_.max_timeout_ms) {
     return refuse(ErrorCode::kInvalidTransactionTimeout);
   }
   const WriterIdentity known = {request.producer_id, request.producer_epoch};
@@ -408,7 +410,7 @@ void TransactionCoordinator::Expire() {
     for (const auto& [name, entry] : ids_) {
       const TransactionalId& id = entry->id;
       if ((id.IsExpired(at) && !entry->is_hidden) || id.is_decided()) late.push_back(name);
-      if (IsUnused(id, at)) unused.push_back(name);
+      if (IsUnused(id, at, limits_)) unused.push_back(name);
     }
   }
   for (const std::string& name : unused) Forget(name);
@@ -429,7 +431,8 @@ void TransactionCoordinator::Forget(const std::string& transactional_id) {
     entry = found->second;
   }
   MutexLock change_mutex(&entry->change_mutex);
-  if (!IsUnused(Copy(*entry), now()) || !state_topic_.Remove(transactional_id).ok()) return;
+  if (!IsUnused(Copy(*entry), now(), limits_) || !state_topic_.Remove(transactional_id).ok())
+    return;
   // An entry that no request is waiting for is referenced only by ids_ and by this function.
   constexpr int kIdleUseCount = 2;
   MutexLock lock(&mutex_);

@@ -35,11 +35,18 @@ using internal::TransactionalId;
 // The first Produce version in which each transaction has its own epoch (KIP-890).
 inline constexpr int16_t kProduceAdds = 12;
 
+// The defaults are Kafka's.
+struct TransactionLimits {
+  int64_t max_timeout_ms = 900'000;
+  int64_t id_expiration_ms = 604'800'000;  // how long an unused transactional id is kept
+};
+
 // Thread-safe. All functions may block on disk I/O, except Admit and the const ones.
 class TransactionCoordinator : private internal::TransactionLog {
  public:
   // Suspends the engine's TransactionExpiry for the lifetime of this object.
-  TransactionCoordinator(internal::Engine* engine, Producers* producers);
+  TransactionCoordinator(internal::Engine* engine, Producers* producers,
+                         const TransactionLimits& limits = {});
   ~TransactionCoordinator() override;
 
   // Loads the state that earlier processes have stored, and writes any missing markers. The other
@@ -167,6 +174,7 @@ class TransactionCoordinator : private internal::TransactionLog {
 
   internal::Engine* const engine_;
   Producers* const producers_;
+  const TransactionLimits limits_;
   StateTopic state_topic_;
   internal::Mutex override_mutex_;  // acquired first, by whoever holds several change_mutexes
   internal::Mutex load_mutex_;

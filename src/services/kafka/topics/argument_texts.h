@@ -1,4 +1,4 @@
-// Parses topic arguments of a command line.
+// Parses the repeatable arguments of `eventlog serve`, also for the WebAssembly broker.
 #pragma once
 
 #include <map>
@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "eventlog/options.h"
 
 namespace eventlog::inline v1::kafka {
@@ -27,6 +28,26 @@ inline absl::StatusOr<std::map<std::string, TopicOptions>> ParseTopics(
     }
   }
   return topics;
+}
+
+// Splits each text at the first `separator`. The last value of a name counts.
+inline absl::StatusOr<std::map<std::string, std::string>> ParsePairs(
+    const std::vector<std::string>& texts, char separator, const std::string& expected) {
+  std::map<std::string, std::string> pairs;
+  for (const std::string& text : texts) {
+    const std::size_t at = text.find(separator);
+    if (at == std::string::npos || at == 0) {
+      return absl::InvalidArgumentError(absl::StrCat("invalid '", text, "': expected ", expected));
+    }
+    pairs[text.substr(0, at)] = text.substr(at + 1);
+  }
+  return pairs;
+}
+inline auto ParseSettings(const std::vector<std::string>& texts) {
+  return ParsePairs(texts, '=', "NAME=VALUE, such as num.partitions=4");
+}
+inline auto ParseUsers(const std::vector<std::string>& texts) {
+  return ParsePairs(texts, ':', "NAME:PASSWORD");
 }
 
 }  // namespace eventlog::inline v1::kafka
