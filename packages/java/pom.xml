@@ -41,6 +41,26 @@
       <version>6.1.3</version>
       <scope>provided</scope>
     </dependency>
+    <!-- Only for EmbeddedKafka, which does not need Apache Kafka's broker. -->
+    <dependency>
+      <groupId>org.springframework.kafka</groupId>
+      <artifactId>spring-kafka-test</artifactId>
+      <version>4.2.1</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <!-- Only for KafkaContainer. -->
+    <dependency>
+      <groupId>org.testcontainers</groupId>
+      <artifactId>testcontainers-kafka</artifactId>
+      <version>2.0.5</version>
+      <scope>provided</scope>
+    </dependency>
   </dependencies>
 
   <build>

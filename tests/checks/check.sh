@@ -21,7 +21,7 @@ hosts         a table of host projects
 released      the programs of the last release
 packages      the packages for pytest, npm and JUnit
 clients       those packages with the runtimes of conda-forge
-conformance   resets of the test broker under ten Kafka clients
+conformance   resets and outages of the test broker under ten Kafka clients
 wine          those packages under Wine
 pip           installing the Python module from the last commit
 versions      the Python module with the oldest and newest libraries

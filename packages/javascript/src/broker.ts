@@ -12,8 +12,10 @@ export type { RecordMetadata, StoredRecord };
 export interface Fault {
   /** "Produce", "Fetch", "JoinGroup". Default: every request except ApiVersions, which a client sends first. */
   api?: string;
-  /** Only requests that name this topic. */
+  /** Only this topic. The other topics of a request are served as usual. */
   topic?: string;
+  /** Only this partition of `topic`. */
+  partition?: number;
   /** Only requests of this client. */
   clientId?: string;
   /** Only requests to this broker. */
@@ -30,6 +32,9 @@ export interface Fault {
    */
   disconnect?: boolean;
 }
+
+/** A fault that is not used up yet. */
+export type PendingFault = Required<Omit<Fault, 'partition'>> & Pick<Fault, 'partition'>;
 
 /** A request that a client has sent. */
 export interface ClientRequest {
@@ -84,6 +89,11 @@ export class Broker {
     return `http://${this.address}`;
   }
 
+  /** Returns the addresses of all brokers, for clients that start while broker 1 is stopped. */
+  async addresses(): Promise<string[]> {
+    return ((await this.#call('GET', '/brokers')) as { address: string }[]).map(({ address }) => address);
+  }
+
   /** Applies a fault to the next matching requests. */
   async inject({ clientId, delayMs, times = 1, ...fault }: Fault): Promise<void> {
     await this.#call('POST', '/faults', {
@@ -95,8 +105,8 @@ export class Broker {
   }
 
   /** Returns the faults that are not used up yet. */
-  async faults(): Promise<Required<Fault>[]> {
-    const faults = (await this.#call('GET', '/faults')) as (Required<Fault> & { client_id: string; delay_ms: number })[];
+  async faults(): Promise<PendingFault[]> {
+    const faults = (await this.#call('GET', '/faults')) as (PendingFault & { client_id: string; delay_ms: number })[];
     return faults.map(({ client_id, delay_ms, times, ...fault }) => ({
       ...fault,
       clientId: client_id,
@@ -122,9 +132,10 @@ export class Broker {
     name: string,
     partitions?: number,
     configs: Record<string, string | number | boolean> = {},
+    replicationFactor?: number,
   ): Promise<void> {
     const entries: unknown = types.isMap(configs) ? Object.fromEntries(configs) : configs; // JSON.stringify drops a Map
-    await this.#call('POST', '/topics', { name, partitions, configs: entries });
+    await this.#call('POST', '/topics', { name, partitions, configs: entries, replication_factor: replicationFactor });
   }
 
   /**
@@ -193,6 +204,16 @@ export class Broker {
   /** Makes another broker the coordinator of a group or of a transactional id. */
   async moveCoordinator(key: string, broker: number): Promise<void> {
     await this.#call('POST', '/coordinators', { key, broker });
+  }
+
+  /** Stops a broker until `startBroker` or `reset`. It refuses Kafka clients, and others take over its roles. */
+  async stopBroker(broker = 1): Promise<void> {
+    await this.#call('POST', '/brokers/stop', { broker });
+  }
+
+  /** Starts a stopped broker. It is in sync immediately. */
+  async startBroker(broker = 1): Promise<void> {
+    await this.#call('POST', '/brokers/start', { broker });
   }
 
   /**

@@ -15,7 +15,7 @@ interface Exports {
   _initialize(): void;
   room(size: number): number;
   add_port(port: number): void;
-  add_topic(size: number): void;
+  add_option(size: number): void;
   set_num_partitions(count: number): void;
   disable_auto_create(): void;
   start(brokers: number): number;
@@ -25,6 +25,7 @@ interface Exports {
 }
 
 const maxBrokers = 100;
+const reset = 2; // of src/test_broker/wasm/host.h
 
 class Host {
   readonly #wasm: Exports;
@@ -47,10 +48,10 @@ class Host {
   }
 
   /** Returns the first broker's port. The other brokers use the next ports, or any free ports if `port` is 0. */
-  async start(topics: string[], brokers: number, numPartitions: number, port: number): Promise<number> {
+  async start(options: string[], brokers: number, numPartitions: number, port: number): Promise<number> {
     const ports: number[] = [];
     for (let i = 0; i < brokers && i < maxBrokers; ++i) ports.push(await this.#listen(port && port + i));
-    for (const topic of topics) this.#wasm.add_topic(this.#put(Buffer.from(topic)));
+    for (const option of options) this.#wasm.add_option(this.#put(Buffer.from(option)));
     this.#wasm.set_num_partitions(numPartitions);
     const wrong = this.#wasm.start(brokers);
     if (wrong === 0) return ports[0];
@@ -90,10 +91,11 @@ class Host {
     return bytes.length;
   }
 
-  #send(connection: number, bytes: number, size: number, ends: number): void {
+  #send(connection: number, bytes: number, size: number, ending: number): void {
     const socket = this.#sockets.get(connection);
+    if (ending === reset) return void socket?.resetAndDestroy();
     if (size > 0) socket?.write(Buffer.from(new Uint8Array(this.#wasm.memory.buffer, bytes >>> 0, size)));
-    if (ends) socket?.end();
+    if (ending) socket?.end();
   }
 
   /** Schedules one run of the broker for all input that has arrived on any socket. */
@@ -117,6 +119,9 @@ async function serve(): Promise<void> {
       'num-partitions': { type: 'string', default: '1' },
       'no-auto-create-topics': { type: 'boolean' },
       topic: { type: 'string', multiple: true, default: [] },
+      config: { type: 'string', multiple: true, default: [] },
+      user: { type: 'string', multiple: true, default: [] },
+      acl: { type: 'string', multiple: true, default: [] },
       'until-input-ends': { type: 'boolean' },
     },
   });
@@ -133,7 +138,9 @@ async function serve(): Promise<void> {
   const host = new Host(new WebAssembly.Module(readFileSync(join(__dirname, 'broker.wasm'))));
   if (values['no-auto-create-topics']) host.disableAutoCreate();
   const port = Number(process.env.EVENTLOG_LISTEN?.split(':').at(-1) || 0);
-  console.log(`127.0.0.1:${await host.start(values.topic, Number(values.brokers), numPartitions, port)}`);
+  const repeatable = ['topic', 'config', 'user', 'acl'] as const;
+  const options = repeatable.flatMap((name) => values[name].map((value) => `--${name}=${value}`));
+  console.log(`127.0.0.1:${await host.start(options, Number(values.brokers), numPartitions, port)}`);
 }
 
 serve().catch((error: Error) => {

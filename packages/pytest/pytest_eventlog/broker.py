@@ -4,7 +4,7 @@ import json
 import logging
 import os
 from base64 import b64decode
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import asdict, dataclass
 from datetime import timedelta
@@ -34,6 +34,7 @@ class Fault:
     delay_ms: int
     disconnect: bool
     broker: int
+    partition: int | None = None
 
 
 @dataclass(frozen=True)
@@ -87,11 +88,17 @@ class Broker:
         """The URL of the broker's Schema Registry: "http://127.0.0.1:43121"."""
         return f"http://{self.address}"
 
+    @property
+    def bootstrap_servers(self) -> str:
+        """The addresses of all brokers, separated by commas, for clients that start while broker 1 is stopped."""
+        return ",".join(broker["address"] for broker in self._call("GET", "/brokers"))
+
     def inject(
         self,
         api: str = "",
         *,
         topic: str = "",
+        partition: int | None = None,
         client_id: str = "",
         times: int = 1,
         error: str = "",
@@ -101,13 +108,15 @@ class Broker:
     ) -> None:
         """Applies a fault to the next `times` matching requests.
 
-        A request matches by API ("Produce"), topic, client and broker; an omitted filter matches everything. The broker
-        responds with `error` ("NOT_LEADER_OR_FOLLOWER") without executing the request. `delay_ms` delays the response.
-        With `disconnect` the broker closes the connection instead of responding: without `error` it has executed the
-        request, but the client cannot know that.
+        A request matches by API ("Produce"), topic, partition, client and broker; an omitted filter matches everything.
+        The request's other topics and partitions are served as usual.
+
+        The broker responds with `error` ("NOT_LEADER_OR_FOLLOWER") without executing the request. `delay_ms` delays the
+        response. With `disconnect` the broker closes the connection instead of responding: without `error` it has
+        executed the request, but the client cannot know that.
         """
-        fault = Fault(api, topic, client_id, times, error, delay_ms, disconnect, broker)
-        self._call("POST", "/faults", asdict(fault))
+        fault = Fault(api, topic, client_id, times, error, delay_ms, disconnect, broker, partition)
+        self._call("POST", "/faults", {name: value for name, value in asdict(fault).items() if value is not None})
 
     def faults(self) -> list[Fault]:
         """Returns the faults that are not used up yet."""
@@ -122,15 +131,22 @@ class Broker:
         return [Request(**request) for request in self._call("GET", "/requests?" + urlencode({"api": api}))]
 
     def create_topic(
-        self, name: str, partitions: int | None = None, configs: Mapping[str, str | int | bool] | None = None
+        self,
+        name: str,
+        partitions: int | None = None,
+        configs: Mapping[str, str | int | bool] | None = None,
+        *,
+        replication_factor: int | None = None,
     ) -> None:
         """Creates a topic with Kafka's configs: {"cleanup.policy": "compact"}.
 
-        The default partition count is the broker's num.partitions.
+        The defaults are the broker's num.partitions and default.replication.factor.
         """
         topic: dict[str, Any] = {"name": name, "configs": dict(configs or {})}
         if partitions is not None:
             topic["partitions"] = to_integer("partitions", partitions)
+        if replication_factor is not None:
+            topic["replication_factor"] = to_integer("replication_factor", replication_factor)
         self._call("POST", "/topics", topic)
 
     def append(
@@ -215,6 +231,14 @@ class Broker:
         """Makes another broker the coordinator of a group or of a transactional id."""
         self._call("POST", "/coordinators", {"key": key, "broker": broker})
 
+    def stop_broker(self, broker: int = 1) -> None:
+        """Stops a broker until start_broker() or reset(). It refuses Kafka clients, and others take over its roles."""
+        self._call("POST", "/brokers/stop", {"broker": broker})
+
+    def start_broker(self, broker: int = 1) -> None:
+        """Starts a stopped broker. It is in sync immediately."""
+        self._call("POST", "/brokers/start", {"broker": broker})
+
     def reset(self) -> None:
         """Restores the newest baseline, or the initial state if there is none. Does not reset the time.
 
@@ -278,6 +302,9 @@ def start_broker(
     brokers: int = 1,
     num_partitions: int | None = None,
     auto_create_topics: bool = True,
+    settings: Mapping[str, str | int | bool] | None = None,
+    users: Mapping[str, str] | None = None,
+    acls: Iterable[str] = (),
 ) -> Iterator[Broker]:
     """Runs a broker until the block ends or this process exits. Also works without pytest; call reset() between tests.
 
@@ -285,8 +312,17 @@ def start_broker(
     brokers: the number of brokers that clients see, 1 to 100. They share the records.
     num_partitions: num.partitions, the partition count of topics that are created without one. Default 1.
     auto_create_topics: auto.create.topics.enable, whether a client creates a topic by using it.
+    settings: Kafka's broker configs, {"min.insync.replicas": 2}.
+    users: names and passwords. Kafka clients must then log in with SASL.
+    acls: rules such as "allow ann Read,Describe topic orders". Without any, the users may do everything.
     """
-    with run_broker(topics or {}, brokers, num_partitions, auto_create_topics) as address:
+    options = [f"--topic={name}:{partitions}" for name, partitions in (topics or {}).items()]
+    options += [] if num_partitions is None else [f"--num-partitions={num_partitions}"]
+    options += [] if auto_create_topics else ["--no-auto-create-topics"]
+    options += [f"--config={name}={value}" for name, value in (settings or {}).items()]
+    options += [f"--user={name}:{password}" for name, password in (users or {}).items()]
+    options += [f"--acl={rule}" for rule in ([acls] if isinstance(acls, str) else acls)]
+    with run_broker(brokers, options) as address:
         yield Broker(address)
 
 

@@ -4,7 +4,7 @@ import os
 import shutil
 import subprocess
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from queue import Empty, SimpleQueue
@@ -29,18 +29,13 @@ _reading_errors = Lock()
 
 
 @contextmanager
-def run_broker(
-    topics: Mapping[str, int], brokers: int, num_partitions: int | None, auto_create_topics: bool
-) -> Iterator[str]:
+def run_broker(brokers: int, options: Iterable[str]) -> Iterator[str]:
     """Yields the broker's address. The broker exits with the block or with this process, even if that is killed."""
     pass_proxy()
     program = os.environ.get("EVENTLOG_PROGRAM") or _find_program()
     # `eventlog` exits when its stdout closes, which only Linux reports. The WebAssembly host watches its stdin.
     command = [program] if program else _wasm_host()
-    command += ["serve", "--memory", f"--brokers={brokers}"]
-    command += [f"--topic={name}:{partitions}" for name, partitions in topics.items()]
-    command += [] if num_partitions is None else [f"--num-partitions={num_partitions}"]
-    command += [] if auto_create_topics else ["--no-auto-create-topics"]
+    command += ["serve", "--memory", f"--brokers={brokers}", *options]
     with (
         take_address(brokers) as listen,
         TemporaryFile() as errors,

@@ -5,6 +5,7 @@ python -m pytest_eventlog.wasm_host serve --memory --brokers=3 --topic=orders:4
 
 import os
 import socket
+import struct
 import sys
 import time
 from argparse import ArgumentParser, Namespace
@@ -20,6 +21,9 @@ from .wasm_cache import load_module
 
 _MAX_BROKERS = 100
 _READ_BYTES = 1 << 18
+_REPEATABLE = ("topic", "config", "user", "acl")
+_RESET = 2  # of src/test_broker/wasm/host.h
+_NO_LINGER = struct.pack("hh" if sys.platform == "win32" else "ii", 1, 0)
 
 
 @dataclass
@@ -57,8 +61,9 @@ class Host:
             server.setblocking(False)
             self._selector.register(server, EVENT_READ)
             self._call("add_port", server.getsockname()[1])
-        for topic in options.topic:
-            self._call("add_topic", self._put(topic.encode()))
+        for name in _REPEATABLE:
+            for value in getattr(options, name):
+                self._call("add_option", self._put(f"--{name}={value}".encode()))
         # Clamp the count, because 32 bits would turn a huge one into a valid one.
         self._call("set_num_partitions", max(0, min(options.num_partitions, 2**31 - 1)))
         if options.no_auto_create_topics:
@@ -113,11 +118,20 @@ class Host:
         client.input_open = bool(data)
         self._call("receive", client.number, self._put(data))
 
-    def _send(self, number: int, at: int, size: int, ends: int) -> None:
+    def _send(self, number: int, at: int, size: int, ending: int) -> None:
         client = self._clients[number]
+        if ending == _RESET:
+            return self._reset(client)
         client.waiting += self._get(at & 0xFFFFFFFF, size) if size else b""
-        client.output_open = not ends
+        client.output_open = not ending
         self._flush(client)
+
+    def _reset(self, client: _Client) -> None:
+        if client.events:
+            self._selector.unregister(client.socket)
+        with suppress(OSError):  # macOS fails here if the client has disconnected
+            client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
+        self._clients.pop(client.number).socket.close()
 
     def _flush(self, client: _Client) -> None:
         """Writes as much as the socket accepts, and closes a connection that both sides have shut down."""
@@ -166,7 +180,8 @@ def main() -> None:
     parser.add_argument("--brokers", type=int, default=1)
     parser.add_argument("--num-partitions", type=int, default=1)
     parser.add_argument("--no-auto-create-topics", action="store_true")
-    parser.add_argument("--topic", action="append", default=[])
+    for name in _REPEATABLE:
+        parser.add_argument(f"--{name}", action="append", default=[])
     parser.add_argument("--until-input-ends", action="store_true")
     options = parser.parse_args()
     port = int(os.environ.get("EVENTLOG_LISTEN", "").rpartition(":")[2] or 0)

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# run.sh TOOL WASM WORK [CLIENT...]: runs conformance.py with these Kafka clients, or with all. Each runs against the
-# executable TOOL with one broker and with three, and against the WebAssembly broker WASM. WORK keeps the downloads and
-# the logs.
+# run.sh TOOL WASM WORK [CLIENT...]: runs conformance.py and outages.py with these Kafka clients, or with all, against
+# the executable TOOL and the WebAssembly broker WASM. WORK keeps the downloads and the logs.
 set -euo pipefail
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 tool=$(readlink -f "$1") wasm=$(readlink -f "$2") work=$(readlink -m "$3")
@@ -50,9 +49,9 @@ prepare() {
   esac
 }
 
-# run NAME PROGRAM BROKERS: without a PROGRAM, the package starts the WebAssembly broker.
+# run NAME SCRIPT PROGRAM BROKERS: without a PROGRAM, the package starts the WebAssembly broker.
 run() {
-  if EVENTLOG_PROGRAM=$2 PYTHONPATH=$work "$python" -B "$here/conformance.py" "$3" "${application[@]}" \
+  if EVENTLOG_PROGRAM=$3 PYTHONPATH=$work "$python" -B "$here/$2.py" "$4" "${application[@]}" \
     >"$work/$1.log" 2>&1; then
     echo "$1: passed"
   else
@@ -70,9 +69,11 @@ start() {
 runs=()
 for client; do
   prepare "$client"
-  start "$client" "$tool" 1
-  start "$client.3-brokers" "$tool" 3
-  start "$client.wasm" "" 1
+  start "$client" conformance "$tool" 1
+  start "$client.3-brokers" conformance "$tool" 3
+  start "$client.wasm" conformance "" 1
+  start "$client.outages" outages "$tool" 3
+  start "$client.wasm-outages" outages "" 3
 done
 for each in "${runs[@]}"; do wait "$each" || failed=1; done
 exit $failed

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Common setup of python.sh, javascript.sh and java.sh. Each takes SOURCE TOOL VERSION, and needs `./dev wasm`.
+# Common setup of the tests of each package. Each takes SOURCE TOOL VERSION, and needs `./dev wasm`.
 set -euo pipefail
 source=$1 tool=$2 version=$3
 export LC_ALL=C.UTF-8
@@ -20,4 +20,15 @@ offline() {
     echo "cannot disable the network: unshare or ip is unavailable" >&2
     "$@"
   fi
+}
+
+# install_jar REPOSITORY: builds the JUnit package in $work, goes there, and installs it in that Maven repository.
+install_jar() {
+  mkdir -p "$1"
+  [ ! -d ~/.m2/repository ] || cp -ru ~/.m2/repository/. "$1" # reuse what this machine has downloaded
+  rm -rf "$1/eventlog"
+  export MAVEN_OPTS="-Dmaven.repo.local=$1 -Dstyle.color=never"
+  "$source/packages/java/build" "$programs" "$version" "$work"
+  cd "$work" || exit
+  mvn -q -B install:install-file "-Dfile=eventlog-junit-$version.jar" "-DpomFile=eventlog-junit-$version.pom"
 }

@@ -3,23 +3,15 @@
 # the suite of examples/clients, the documentation's examples, and the package's own tests. REPOSITORY is a
 # folder for Maven's downloads.
 . "$(dirname "$0")/as_user.sh"
-repository=$4
-
-# Reuse what this machine has already downloaded.
-mkdir -p "$repository"
-[ ! -d ~/.m2/repository ] || cp -ru ~/.m2/repository/. "$repository"
-rm -rf "$repository/eventlog"
-export MAVEN_OPTS="-Dmaven.repo.local=$repository -Dstyle.color=never"
-
-"$source/packages/java/build" "$programs" "$version" "$work"
-cd "$work"
+install_jar "$4"
 package=eventlog-junit-$version
-mvn -q -B install:install-file "-Dfile=$package.jar" "-DpomFile=$package.pom"
 for library in OpenSSL abseil Chicory; do
   grep -q $library <(unzip -p "$package.jar" 'META-INF/LICENSE*') || fail "the license of $library is missing"
 done
 ! { unzip -l "$package.jar" && cat "$package.pom"; } | grep 'com/dylibso\|<artifactId>wasi' ||
   fail "Chicory is not shaded, so it could conflict with a project's own copy"
+[ "$(grep -c '<dependency>' "$package.pom")" = "$(grep -c '<scope>provided' "$package.pom")" ] ||
+  fail "users would have to download a dependency"
 mkdir suite junit4 junit5
 cp "$source"/examples/clients/{pom.xml,*.java} "$source"/tests/system/language_packages/*.java suite
 cp "$source/examples/clients/Shop.java" junit4

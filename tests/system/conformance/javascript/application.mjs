@@ -1,5 +1,5 @@
 // The application of the conformance test, with the client that the argument names.
-const address = process.env.KAFKA_BOOTSTRAP_SERVERS;
+const addresses = process.env.KAFKA_BOOTSTRAP_SERVERS.split(',');
 const groupId = 'billing';
 const topics = ['orders'];
 const print = (order) => process.stdout.write(`${order.value}\n`);
@@ -8,7 +8,7 @@ console.log = console.info = console.error; // stdout is for the records
 const applications = {
   async kafkajs() {
     const { Kafka } = await import('kafkajs');
-    const kafka = new Kafka({ brokers: [address] });
+    const kafka = new Kafka({ brokers: addresses });
     const [producer, consumer] = [kafka.producer(), kafka.consumer({ groupId })];
     await Promise.all([producer.connect(), consumer.connect()]);
     await consumer.subscribe({ topics });
@@ -22,8 +22,8 @@ const applications = {
 
   async 'kafka-ts'() {
     const { createKafkaClient } = await import('kafka-ts');
-    const [host, port] = address.split(':');
-    const kafka = createKafkaClient({ bootstrapServers: [{ host, port: Number(port) }] });
+    const parts = addresses.map((address) => address.split(':'));
+    const kafka = createKafkaClient({ bootstrapServers: parts.map(([host, port]) => ({ host, port: Number(port) })) });
     const producer = kafka.createProducer({});
     await kafka.startConsumer({
       groupId,
@@ -37,7 +37,7 @@ const applications = {
 
   async platformatic() {
     const { Consumer, Producer } = await import('@platformatic/kafka');
-    const options = { clientId: 'billing', bootstrapBrokers: [address] };
+    const options = { clientId: 'billing', bootstrapBrokers: addresses };
     const producer = new Producer(options);
     // Without a mode, the client ignores the offsets of its group.
     for await (const order of await new Consumer({ ...options, groupId }).consume({ topics, mode: 'committed' })) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -13,7 +14,7 @@ import (
 func main() {
 	ctx := context.Background()
 	client, err := kgo.NewClient(
-		kgo.SeedBrokers(os.Getenv("KAFKA_BOOTSTRAP_SERVERS")),
+		kgo.SeedBrokers(strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")...),
 		kgo.ConsumerGroup("billing"),
 		kgo.ConsumeTopics("orders"),
 	)

@@ -6,16 +6,17 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"strings"
 
 	"github.com/segmentio/kafka-go"
 )
 
 func main() {
 	ctx := context.Background()
-	address := os.Getenv("KAFKA_BOOTSTRAP_SERVERS")
-	reader := kafka.NewReader(kafka.ReaderConfig{Brokers: []string{address}, GroupID: "billing", Topic: "orders"})
+	brokers := strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")
+	reader := kafka.NewReader(kafka.ReaderConfig{Brokers: brokers, GroupID: "billing", Topic: "orders"})
 	// By default, each write would wait a second for more records.
-	writer := kafka.Writer{Addr: kafka.TCP(address), Topic: "bills", BatchSize: 1}
+	writer := kafka.Writer{Addr: kafka.TCP(brokers...), Topic: "bills", BatchSize: 1}
 	for {
 		order, err := reader.FetchMessage(ctx)
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"strings"
 
 	"github.com/IBM/sarama"
 )
@@ -32,7 +33,7 @@ func check(err error) {
 }
 
 func main() {
-	brokers := []string{os.Getenv("KAFKA_BOOTSTRAP_SERVERS")}
+	brokers := strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")
 	producer, err := sarama.NewSyncProducer(brokers, nil)
 	check(err)
 	group, err := sarama.NewConsumerGroup(brokers, "billing", nil)

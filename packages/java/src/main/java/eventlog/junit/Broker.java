@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
@@ -80,6 +81,29 @@ public class Broker {
     return with("--no-auto-create-topics");
   }
 
+  /** Returns a broker with one of Kafka's broker configs: {@code "min.insync.replicas", 2}. */
+  public Broker withSetting(String name, Object value) {
+    return with("--config=" + name + "=" + value);
+  }
+
+  /** Returns a broker that also has this user. Kafka clients must then log in with SASL. */
+  public Broker withUser(String name, String password) {
+    return with("--user=" + name + ":" + password);
+  }
+
+  /**
+   * Returns a broker that also has this ACL: {@code "allow ann Read,Describe topic orders"}. Without
+   * any, the users may do everything.
+   */
+  public Broker withAcl(String rule) {
+    return with("--acl=" + rule);
+  }
+
+  /** Returns a broker at this port. The other brokers of a cluster use the following ports. */
+  Broker withPort(int port) {
+    return with("--listen=127.0.0.1:" + port);
+  }
+
   private Broker with(String option) {
     var all = new ArrayList<>(options);
     all.add(option);
@@ -94,6 +118,13 @@ public class Broker {
   /** For {@code bootstrap.servers}: {@code "127.0.0.1:43121"}. */
   public String address() {
     return control().address();
+  }
+
+  /** The addresses of all brokers, for clients that start while broker 1 is stopped. */
+  public String bootstrapServers() {
+    var addresses = new StringJoiner(",");
+    for (Json broker : get("/brokers")) addresses.add(broker.fields().get("address").string());
+    return addresses.toString();
   }
 
   /** For {@code schema.registry.url}: {@code "http://127.0.0.1:43121"}. */
@@ -128,7 +159,14 @@ public class Broker {
 
   /** Creates a topic with Kafka's configs: {@code Map.of("cleanup.policy", "compact")}. */
   public void createTopic(String name, int partitions, Map<String, String> configs) {
-    post("/topics", Map.of("name", name, "partitions", partitions, "configs", configs));
+    createTopic(name, partitions, configs, -1);
+  }
+
+  /** Creates a topic with this number of replicas, or with -1 the default number. */
+  public void createTopic(String name, int partitions, Map<String, String> configs, int replicas) {
+    var topic = new HashMap<String, Object>(Map.of("name", name, "configs", configs));
+    topic.putAll(Map.of("partitions", partitions, "replication_factor", replicas));
+    post("/topics", topic);
   }
 
   /**
@@ -254,6 +292,19 @@ public class Broker {
   }
 
   /**
+   * Stops one of the brokers, which are numbered from 1, until {@link #startBroker} or {@link
+   * #reset}. It refuses Kafka clients, and others take over its roles.
+   */
+  public void stopBroker(int broker) {
+    post("/brokers/stop", Map.of("broker", broker));
+  }
+
+  /** Starts a stopped broker. It is in sync immediately. */
+  public void startBroker(int broker) {
+    post("/brokers/start", Map.of("broker", broker));
+  }
+
+  /**
    * Saves the current topics, records, committed offsets and schemas as the state that each later
    * {@link #reset} restores. Baselines form a stack.
    */
@@ -284,6 +335,12 @@ public class Broker {
       if (control != null) control.giveBack();
       control = null;
     }
+  }
+
+  /** Makes the brokers exit. */
+  synchronized void exit() {
+    if (control != null) control.stop();
+    control = null;
   }
 
   /** Takes no lock once the broker runs: a reset holds the lock while it waits for consumers. */

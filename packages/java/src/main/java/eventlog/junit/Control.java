@@ -55,6 +55,11 @@ final class Control {
     else connections.forEach(HttpConnection::close);
   }
 
+  void stop() {
+    connections.forEach(HttpConnection::close);
+    server.stop();
+  }
+
   String address() {
     return server.address();
   }

@@ -60,6 +60,21 @@ public final class KafkaBroker extends Broker
   }
 
   @Override
+  public KafkaBroker withSetting(String name, Object value) {
+    return (KafkaBroker) super.withSetting(name, value);
+  }
+
+  @Override
+  public KafkaBroker withUser(String name, String password) {
+    return (KafkaBroker) super.withUser(name, password);
+  }
+
+  @Override
+  public KafkaBroker withAcl(String rule) {
+    return (KafkaBroker) super.withAcl(rule);
+  }
+
+  @Override
   KafkaBroker withOptions(List<String> all) {
     return new KafkaBroker(all);
   }

@@ -1,6 +1,7 @@
 package eventlog.junit;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 
 /**
@@ -10,13 +11,14 @@ import java.util.Map;
  *
  * @param api the API to match, {@code "Produce"}; empty: all except ApiVersions, which a client
  *     sends first
- * @param topic the topic to match; empty: any
+ * @param topic the topic to affect, without the request's other topics; empty: any
  * @param clientId the client to match; empty: any
  * @param times the number of requests; {@link Integer#MAX_VALUE}: all, until {@link Broker#heal}
  * @param error the Kafka error to respond with; empty: none
  * @param delay the delay of the response, in real time
  * @param disconnect whether to close the connection instead of responding
  * @param broker the broker to match; 0: any
+ * @param partition the partition of {@code topic} to affect; null: any
  */
 public record KafkaFault(
     String api,
@@ -26,39 +28,44 @@ public record KafkaFault(
     String error,
     Duration delay,
     boolean disconnect,
-    int broker) {
+    int broker,
+    Integer partition) {
 
   /** Matches the next request of this API. Add an error, a delay or a disconnect to it. */
   public static KafkaFault on(String api) {
-    return new KafkaFault(api, "", "", 1, "", Duration.ZERO, false, 0);
+    return new KafkaFault(api, "", "", 1, "", Duration.ZERO, false, 0, null);
   }
 
   public KafkaFault topic(String topic) {
-    return new KafkaFault(api, topic, clientId, times, error, delay, disconnect, broker);
+    return new KafkaFault(api, topic, clientId, times, error, delay, disconnect, broker, partition);
+  }
+
+  public KafkaFault partition(int partition) {
+    return new KafkaFault(api, topic, clientId, times, error, delay, disconnect, broker, partition);
   }
 
   public KafkaFault clientId(String clientId) {
-    return new KafkaFault(api, topic, clientId, times, error, delay, disconnect, broker);
+    return new KafkaFault(api, topic, clientId, times, error, delay, disconnect, broker, partition);
   }
 
   public KafkaFault times(int times) {
-    return new KafkaFault(api, topic, clientId, times, error, delay, disconnect, broker);
+    return new KafkaFault(api, topic, clientId, times, error, delay, disconnect, broker, partition);
   }
 
   public KafkaFault error(String error) {
-    return new KafkaFault(api, topic, clientId, times, error, delay, disconnect, broker);
+    return new KafkaFault(api, topic, clientId, times, error, delay, disconnect, broker, partition);
   }
 
   public KafkaFault delay(Duration delay) {
-    return new KafkaFault(api, topic, clientId, times, error, delay, disconnect, broker);
+    return new KafkaFault(api, topic, clientId, times, error, delay, disconnect, broker, partition);
   }
 
   public KafkaFault disconnect(boolean disconnect) {
-    return new KafkaFault(api, topic, clientId, times, error, delay, disconnect, broker);
+    return new KafkaFault(api, topic, clientId, times, error, delay, disconnect, broker, partition);
   }
 
   public KafkaFault broker(int broker) {
-    return new KafkaFault(api, topic, clientId, times, error, delay, disconnect, broker);
+    return new KafkaFault(api, topic, clientId, times, error, delay, disconnect, broker, partition);
   }
 
   static KafkaFault from(Json json) {
@@ -71,18 +78,16 @@ public record KafkaFault(
         fields.get("error").string(),
         Duration.ofMillis(fields.get("delay_ms").number()),
         Boolean.parseBoolean(fields.get("disconnect").text()),
-        fields.get("broker").integer());
+        fields.get("broker").integer(),
+        fields.containsKey("partition") ? fields.get("partition").integer() : null);
   }
 
   Map<String, Object> fields() {
-    return Map.of(
-        "api", api,
-        "topic", topic,
-        "client_id", clientId,
-        "times", times,
-        "error", error,
-        "delay_ms", delay.toMillis(),
-        "disconnect", disconnect,
-        "broker", broker);
+    var fields = new HashMap<String, Object>();
+    fields.putAll(Map.of("api", api, "topic", topic, "client_id", clientId, "broker", broker));
+    fields.putAll(Map.of("times", times, "error", error, "disconnect", disconnect));
+    fields.put("delay_ms", delay.toMillis());
+    if (partition != null) fields.put("partition", partition);
+    return fields;
   }
 }

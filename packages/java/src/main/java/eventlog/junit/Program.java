@@ -55,6 +55,13 @@ final class Program implements Server {
     return process.isAlive();
   }
 
+  @Override
+  public void stop() {
+    synchronized (Program.class) { // another broker may be starting from this one's executable
+      process.destroyForcibly().onExit().join();
+    }
+  }
+
   /** A process has no memory limit. */
   @Override
   public void requireMemory(long bytes) {}

@@ -20,6 +20,9 @@ interface Server {
   /** Returns true if another test can use this server. Otherwise it has exited, or now stops. */
   boolean recycle();
 
+  /** Returns when the server has exited. */
+  void stop();
+
   /** Throws IllegalStateException if this many more bytes would exceed the memory limit. */
   void requireMemory(long bytes);
 

@@ -64,6 +64,16 @@ final class WasmClient {
     return channel.isOpen();
   }
 
+  /** Closes the connection with a TCP reset. */
+  void reset() {
+    try {
+      channel.setOption(StandardSocketOptions.SO_LINGER, 0);
+    } catch (IOException e) {
+      // macOS fails here if the client has disconnected.
+    }
+    close(channel);
+  }
+
   static void close(Closeable socket) {
     try {
       socket.close();

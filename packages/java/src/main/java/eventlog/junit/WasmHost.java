@@ -33,6 +33,7 @@ import java.util.concurrent.locks.LockSupport;
 final class WasmHost implements Server {
   private static final String HOST = "127.0.0.1";
   private static final int MAX_BROKERS = 100;
+  private static final int RESET = 2; // of src/test_broker/wasm/host.h
   private static final int STACK_BYTES = 16 << 20;
 
   private final ByteArrayOutputStream errors = new ByteArrayOutputStream();
@@ -85,10 +86,15 @@ final class WasmHost implements Server {
     synchronized (this) {
       if (wasm != null && !heap.isLarge()) return true;
     }
+    stop();
+    return false;
+  }
+
+  @Override
+  public void stop() {
     isStopping = true;
     selector.wakeup();
     end.join();
-    return false;
   }
 
   @Override
@@ -111,23 +117,27 @@ final class WasmHost implements Server {
 
   private void startBroker(List<String> options) throws IOException {
     int brokers = 1;
+    int firstPort = 0;
     for (String option : options) {
       String value = option.substring(option.indexOf('=') + 1);
       if (option.startsWith("--brokers=")) {
         brokers = Integer.parseInt(value);
+      } else if (option.startsWith("--listen=")) {
+        firstPort = Integer.parseInt(value.substring(value.indexOf(':') + 1));
       } else if (option.startsWith("--num-partitions=")) {
         call("set_num_partitions", Integer.parseInt(value));
       } else if (option.equals("--no-auto-create-topics")) {
         call("disable_auto_create");
       } else {
-        byte[] topic = value.getBytes(UTF_8);
-        call("add_topic", put(topic, topic.length));
+        byte[] text = option.getBytes(UTF_8);
+        call("add_option", put(text, text.length));
       }
     }
     for (int i = 0; i < Math.min(brokers, MAX_BROKERS); i++) {
       var server = ServerSocketChannel.open();
       server.configureBlocking(false).register(selector, SelectionKey.OP_ACCEPT);
-      int port = server.bind(new InetSocketAddress(HOST, 0), 1024).socket().getLocalPort();
+      var wanted = new InetSocketAddress(HOST, firstPort == 0 ? 0 : firstPort + i);
+      int port = server.bind(wanted, 1024).socket().getLocalPort();
       if (address == null) address = HOST + ":" + port;
       call("add_port", port);
     }
@@ -192,6 +202,10 @@ final class WasmHost implements Server {
 
   private long[] send(Instance from, long... values) {
     WasmClient client = clients.get((int) values[0]);
+    if (values[3] == RESET) {
+      clients.remove(client.number).reset();
+      return null;
+    }
     client.add(from.memory().readBytes((int) values[1], (int) values[2]), values[3] != 0);
     if (!client.flush()) clients.remove(client.number);
     return null;

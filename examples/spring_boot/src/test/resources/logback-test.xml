@@ -1,0 +1,4 @@
+<configuration>
+  <include resource="org/springframework/boot/logging/logback/base.xml"/>
+  <root level="WARN"/>
+</configuration>
