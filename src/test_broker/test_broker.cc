@@ -78,8 +78,12 @@ struct TestBroker::State {
   }
   // Call it on the event loop thread.
   void Advance(absl::Duration by) {
-    clock.Advance(by);
-    log.RunMaintenance().IgnoreError();  // only a closed log returns an error
+    // A group's idle time begins at the first retention check that finds it idle.
+    const absl::Duration first = std::min(by, log.options().tuning.retention_check_interval);
+    for (const absl::Duration step : {first, by - first}) {
+      clock.Advance(step);
+      log.RunMaintenance().IgnoreError();  // only a closed log returns an error
+    }
     interceptor->Expire();
   }
   void SetRunning(int32_t broker, bool runs) {

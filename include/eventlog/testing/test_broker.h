@@ -93,7 +93,7 @@ class TestBroker {
   TestBroker(const TestBroker&) = delete;
   TestBroker& operator=(const TestBroker&) = delete;
 
-  // Returns broker 1's address, for the clients' bootstrap.servers: "127.0.0.1:43121". Prefixed
+  // Returns the main address, for the clients' bootstrap.servers: "127.0.0.1:43121". Prefixed
   // with "http://", it is also the URL of a Schema Registry.
   std::string address() const;
   // Returns the addresses of all brokers, separated by commas, for clients that must be able to

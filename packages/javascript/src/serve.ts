@@ -4,7 +4,7 @@
  */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { createServer, type AddressInfo, type Socket } from 'node:net';
+import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { systemFor } from './wasi.js';
@@ -30,13 +30,14 @@ const reset = 2; // of src/test_broker/wasm/host.h
 class Host {
   readonly #wasm: Exports;
   readonly #sockets = new Map<number, Socket>();
+  readonly #servers = new Map<number, Server>();
   #timer: NodeJS.Timeout | undefined;
   #isPlanned = false;
 
   constructor(module: WebAssembly.Module) {
     const instance = new WebAssembly.Instance(module, {
       wasi_snapshot_preview1: systemFor(module, () => this.#wasm.memory.buffer),
-      host: { send: this.#send.bind(this) },
+      host: { send: this.#send.bind(this), listen: this.#setListening.bind(this) },
     });
     this.#wasm = instance.exports as unknown as Exports;
     this.#wasm._initialize();
@@ -47,10 +48,11 @@ class Host {
     this.#wasm.disable_auto_create();
   }
 
-  /** Returns the first broker's port. The other brokers use the next ports, or any free ports if `port` is 0. */
+  /** Returns the port of the address. The brokers use the ports from `port` on, or any free ports if it is 0. */
   async start(options: string[], brokers: number, numPartitions: number, port: number): Promise<number> {
     const ports: number[] = [];
-    for (let i = 0; i < brokers && i < maxBrokers; ++i) ports.push(await this.#listen(port && port + i));
+    const count = Math.min(brokers, maxBrokers) + (brokers > 1 && port === 0 ? 1 : 0);
+    for (let i = 0; i < count; ++i) ports.push(await this.#listen(port && port + i));
     for (const option of options) this.#wasm.add_option(this.#put(Buffer.from(option)));
     this.#wasm.set_num_partitions(numPartitions);
     const wrong = this.#wasm.start(brokers);
@@ -64,8 +66,15 @@ class Host {
     await once(server.listen(wanted, '127.0.0.1'), 'listening');
     const { port } = server.address() as AddressInfo;
     server.on('connection', (socket) => this.#accept(socket, port));
+    this.#servers.set(port, server);
     this.#wasm.add_port(port);
     return port;
+  }
+
+  #setListening(port: number, listens: number): void {
+    const server = this.#servers.get(port);
+    if (listens) server?.listen(port, '127.0.0.1');
+    else server?.close();
   }
 
   #accept(socket: Socket, port: number): void {

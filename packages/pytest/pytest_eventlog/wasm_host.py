@@ -48,6 +48,7 @@ class Host:
         linker = Linker(engine)
         linker.define_wasi()
         linker.define_func("host", "send", FuncType([ValType.i32()] * 4, []), self._send)
+        linker.define_func("host", "listen", FuncType([ValType.i32()] * 2, []), self._set_listening)
         module = load_module(engine, Path(__file__).with_name("broker.wasm").read_bytes())
         exports = linker.instantiate(self._store, module).exports(self._store)
         self._functions = {name: each for name, each in exports.items() if isinstance(each, Func)}
@@ -57,10 +58,9 @@ class Host:
         self._selector = DefaultSelector()
         self._clients: dict[int, _Client] = {}
         self._call("_initialize")
+        self._servers: dict[int, socket.socket] = {}
         for server in servers:
-            server.setblocking(False)
-            self._selector.register(server, EVENT_READ)
-            self._call("add_port", server.getsockname()[1])
+            self._call("add_port", self._watch(server))
         for name in _REPEATABLE:
             for value in getattr(options, name):
                 self._call("add_option", self._put(f"--{name}={value}".encode()))
@@ -93,6 +93,20 @@ class Host:
 
     def _get(self, at: int, size: int) -> bytearray:
         return self._memory.read(self._store, at, at + size)
+
+    def _watch(self, server: socket.socket) -> int:
+        port: int = server.getsockname()[1]
+        server.setblocking(False)
+        self._selector.register(server, EVENT_READ)
+        self._servers[port] = server
+        return port
+
+    def _set_listening(self, port: int, listens: int) -> None:
+        if listens:
+            self._watch(_listen(port))
+        else:
+            self._selector.unregister(self._servers[port])
+            self._servers.pop(port).close()
 
     def _accept(self, server: socket.socket) -> None:
         try:
@@ -155,6 +169,10 @@ class Host:
             self._clients.pop(client.number).socket.close()
 
 
+def _listen(port: int) -> socket.socket:
+    return socket.create_server(("127.0.0.1", port), backlog=socket.SOMAXCONN)
+
+
 def _end_with_input() -> None:
     """Exits when stdin closes. Runs on a thread, because Windows can select only on sockets."""
     while os.read(0, 4096):
@@ -187,8 +205,8 @@ def main() -> None:
     port = int(os.environ.get("EVENTLOG_LISTEN", "").rpartition(":")[2] or 0)
     try:
         # Bind before compiling, because the port may no longer be reserved.
-        ports = [port] + [0] * (min(options.brokers, _MAX_BROKERS) - 1)
-        servers = [socket.create_server(("127.0.0.1", each), backlog=socket.SOMAXCONN) for each in ports]
+        count = min(options.brokers, _MAX_BROKERS) + (options.brokers > 1 and port == 0)
+        servers = [_listen(each) for each in [port] + [0] * (count - 1)]
         host = Host(servers, options)
     except (OSError, ValueError) as error:
         sys.exit(str(error))

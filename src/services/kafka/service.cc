@@ -114,6 +114,7 @@ Service::~Service() {
   loop_.Close();
   handler_.Clear();
   servers_.clear();
+  entrance_.reset();
 }
 
 absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal::Engine> engine,
@@ -158,16 +159,8 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
   sockets.on_close = [handler = &service->handler_](uint64_t connection) {
     handler->Disconnect(connection);
   };
-  const auto handle = [handler = &service->handler_](const net::Peer& peer, net::PinnedBytes frame,
-                                                     net::FrameServer::Reply reply) {
-    handler->Handle(Exchange(peer, std::move(frame), std::move(reply)));
-  };
-  for (int32_t i = 0; i < service->brokers_.topology()->size(); ++i) {
-    EVENTLOG_RETURN_IF_ERROR(service->Listen(addresses, sockets, handle));
-    for (net::Address& address : addresses) {
-      if (address.port != 0) ++address.port;
-    }
-  }
+  service->sockets_ = std::move(sockets);
+  EVENTLOG_RETURN_IF_ERROR(service->AddBrokers(addresses));
   service->AnnounceToReplicas(addresses, MustLogIn(options.security));
   EVENTLOG_RETURN_IF_ERROR(service->loop_.Start());
   return service;
@@ -184,26 +177,56 @@ void Service::AnnounceToReplicas(const std::vector<net::Address>& addresses, boo
   handler_.router()->Start(std::move(announced), has_logins);
 }
 
-absl::Status Service::Listen(const std::vector<net::Address>& addresses,
-                             net::FrameServerOptions sockets,
-                             const net::FrameServer::Handler& handler) {
-  net::Address first = addresses.front();
-  sockets.host = first.host;
-  sockets.port = first.port;
-  EVENTLOG_ASSIGN_OR_RETURN(auto server, net::FrameServer::Listen(&loop_, sockets, handler));
-  first.port = server->port();
-  brokers_.Add(0, first.port);
-  for (std::size_t i = 1; i < addresses.size(); ++i) {
-    uint16_t port = addresses[i].port;
-    EVENTLOG_RETURN_IF_ERROR(server->AlsoListen(addresses[i].host, &port));
-    brokers_.Add(i, port);
+absl::StatusOr<std::unique_ptr<net::FrameServer>> Service::Listen(
+    std::vector<net::Address>* addresses) {
+  const auto handle = [this](const net::Peer& peer, net::PinnedBytes frame,
+                             net::FrameServer::Reply reply) {
+    handler_.Handle(Exchange(peer, std::move(frame), std::move(reply)));
+  };
+  sockets_.host = addresses->front().host;
+  sockets_.port = addresses->front().port;
+  EVENTLOG_ASSIGN_OR_RETURN(auto server, net::FrameServer::Listen(&loop_, sockets_, handle));
+  addresses->front().port = server->port();
+  for (net::Address& more : absl::MakeSpan(*addresses).subspan(1)) {
+    EVENTLOG_RETURN_IF_ERROR(server->AlsoListen(more.host, &more.port));
   }
-  servers_.push_back(std::move(server));
-  if (!address_.empty()) return absl::OkStatus();
+  return server;
+}
+
+absl::Status Service::AddBrokers(const std::vector<net::Address>& addresses) {
+  const int32_t count = brokers_.topology()->size();
+  std::vector<net::Address> own = addresses;
+  if (count > 1 && addresses.front().port == 0) {
+    own.resize(1);
+    EVENTLOG_ASSIGN_OR_RETURN(entrance_, Listen(&own));
+  }
+  for (int32_t number = 0; number < count; ++number) {
+    BrokerSockets& broker = servers_.emplace_back(BrokerSockets{addresses, nullptr});
+    for (net::Address& address : broker.addresses) {
+      if (address.port != 0) address.port = static_cast<uint16_t>(address.port + number);
+    }
+    EVENTLOG_ASSIGN_OR_RETURN(broker.server, Listen(&broker.addresses));
+    for (std::size_t i = 0; i < addresses.size(); ++i) brokers_.Add(i, broker.addresses[i].port);
+  }
+  net::Address first = entrance_ == nullptr ? servers_.front().addresses.front() : own.front();
   // Report 127.0.0.1 instead of "localhost": some clients try only one address of a host name, and
   // not every machine has ::1.
   if (first.host == net::kLocalhost) first.host = "127.0.0.1";
   address_ = first.ToString();
+  return absl::OkStatus();
+}
+
+absl::Status Service::RefuseClients(int32_t broker, bool refuses) {
+  BrokerSockets& sockets = servers_[static_cast<std::size_t>(broker - Topology::kFirst)];
+  if (sockets.server != nullptr) sockets.server->RefuseFrames(refuses);
+  if (entrance_ == nullptr && broker == Topology::kFirst) return absl::OkStatus();
+  if (refuses) {
+    sockets.server.reset();
+  } else if (sockets.server == nullptr) {
+    EVENTLOG_ASSIGN_OR_RETURN(sockets.server, Listen(&sockets.addresses));
+  }
+  const auto is_stopped = [](const BrokerSockets& each) { return each.server == nullptr; };
+  if (entrance_ != nullptr) entrance_->RefuseFrames(std::ranges::all_of(servers_, is_stopped));
   return absl::OkStatus();
 }
 

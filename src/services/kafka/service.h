@@ -52,10 +52,10 @@ class Service {
   Brokers* brokers() { return &brokers_; }
   net::Loop* loop() { return &loop_; }
   RequestHandler* handler() { return &handler_; }
-  // Makes one of the brokers refuse Kafka clients, or accept them again. Loop thread only.
-  void RefuseClients(int32_t broker, bool refuses) {
-    servers_[static_cast<std::size_t>(broker - Topology::kFirst)]->RefuseFrames(refuses);
-  }
+  // Makes one of the brokers refuse connections, or accept them again. If it has the server's
+  // address, it resets its Kafka connections instead, and still serves HTTP. Fails like
+  // FrameServer::Listen. Loop thread only.
+  absl::Status RefuseClients(int32_t broker, bool refuses);
   // Makes the routes that store their body fail while a memory log is at its limit.
   std::vector<net::HttpRoute> WithLimit(std::vector<net::HttpRoute> routes);
 
@@ -64,13 +64,17 @@ class Service {
   struct Unmark {
     void operator()(std::atomic<bool>* is_served) const { is_served->store(false); }
   };
+  struct BrokerSockets {
+    std::vector<net::Address> addresses;
+    std::unique_ptr<net::FrameServer> server;  // null while it refuses connections
+  };
   using Mark = std::unique_ptr<std::atomic<bool>, Unmark>;
 
   Service(std::shared_ptr<internal::Engine> engine, Mark mark, const KafkaServerOptions& options,
           const TestSetup& test, internal::EventFd records_ready);
-  // Adds a broker that listens at these addresses, one for each listener.
-  absl::Status Listen(const std::vector<net::Address>& addresses, net::FrameServerOptions sockets,
-                      const net::FrameServer::Handler& handler);
+  // Listens at these addresses, one for each listener, and replaces their ports of 0.
+  absl::StatusOr<std::unique_ptr<net::FrameServer>> Listen(std::vector<net::Address>* addresses);
+  absl::Status AddBrokers(const std::vector<net::Address>& addresses);
   // Does nothing unless the log is replicated.
   void AnnounceToReplicas(const std::vector<net::Address>& addresses, bool has_logins);
   // Returns null unless the options enable the console or this is a test broker.
@@ -86,10 +90,14 @@ class Service {
   net::Loop loop_;
   Brokers brokers_;
   RequestHandler handler_;
-  std::unique_ptr<Console> console_;                        // null if disabled
-  std::unique_ptr<net::HttpServer> http_;                   // shared by all brokers
-  std::vector<std::unique_ptr<net::FrameServer>> servers_;  // one for each broker
-  std::string address_;                                     // address of the first broker
+  std::unique_ptr<Console> console_;       // null if disabled
+  std::unique_ptr<net::HttpServer> http_;  // shared by all brokers
+  net::FrameServerOptions sockets_;
+  // Has the server's address if there are several brokers and any port will do, so that each of
+  // them can close its own. It answers like the controller.
+  std::unique_ptr<net::FrameServer> entrance_;
+  std::vector<BrokerSockets> servers_;
+  std::string address_;
 };
 
 }  // namespace eventlog::inline v1::kafka

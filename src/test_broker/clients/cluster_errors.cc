@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "catalog/topic_config.h"
 #include "kafka/protocol/data_messages.h"
 #include "kafka/request/request_json.h"
 
@@ -58,7 +59,8 @@ void AddClusterErrors(const Exchange& exchange, const std::vector<TopicPartition
     if (found.Check(part.partition) != ErrorCode::kNone) continue;  // any broker reports that
     const PartitionReplicas replicas = topology->ReplicasOf(*found.topic, part.partition);
     // As in Kafka 4, the minimum is at most the replication factor.
-    const auto minimum = std::min<int64_t>(found.topic->min_in_sync(), std::ssize(replicas.all));
+    const auto minimum = std::min<int64_t>(internal::MinInSyncReplicas(found.topic->config()),
+                                           std::ssize(replicas.all));
     if (replicas.leader != reached) {
       errors->emplace(part, ErrorCode::kNotLeaderOrFollower);
     } else if (waits_for_replicas && std::ssize(replicas.in_sync) < minimum) {

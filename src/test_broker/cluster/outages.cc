@@ -12,8 +12,7 @@ absl::Status Outages::SetRunning(int32_t broker, bool runs) {
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_RETURN_IF_ERROR(cluster_->SetRunning(broker, runs, engine->topics()));
   runs ? members_->NoteStart() : members_->NoteStop(broker);
-  service_->RefuseClients(broker, !runs);
-  return absl::OkStatus();
+  return service_->RefuseClients(broker, !runs);
 }
 
 absl::Status Outages::StartAll() {

@@ -17,7 +17,8 @@ class Outages {
   Outages(Service* service, SimulatedCluster* cluster, LiveMembers* members)
       : service_(service), cluster_(cluster), members_(members) {}
 
-  // Fails with InvalidArgument if there is no such broker.
+  // Fails with InvalidArgument if there is no such broker, and with FailedPrecondition if another
+  // program has taken its port.
   absl::Status SetRunning(int32_t broker, bool runs);
   absl::Status StartAll();
   // Returns the address at which the first listener's clients reach the broker.

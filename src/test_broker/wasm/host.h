@@ -23,4 +23,8 @@ enum class Ending : uint32_t { kNone = 0, kShutDown = 1, kReset = 2 };
 EVENTLOG_IMPORT(send)
 void Send(uint32_t connection, const char* bytes, uint32_t size, Ending ending);
 
+// Closes the listening socket of a registered port, or opens it again. The host must not call back
+// into the module.
+EVENTLOG_IMPORT(listen) void SetListening(uint32_t port, bool listens);
+
 }  // namespace eventlog::inline v1::wasm

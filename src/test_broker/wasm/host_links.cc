@@ -4,6 +4,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -26,6 +27,7 @@ struct Output {
 
 struct Sockets {
   std::deque<uint16_t> free_ports;
+  std::set<uint16_t> closed_ports;
   std::map<uint16_t, HostListener*> listeners;
   std::map<uint32_t, HostLink*> links;
   std::map<uint32_t, Output> outputs;  // not yet passed to the host
@@ -136,7 +138,11 @@ class HostListener final : public net::Listener {
       : loop_(loop), port_(port), accept_(std::move(accept)) {
     TheSockets().listeners[port] = this;
   }
-  ~HostListener() override { TheSockets().listeners.erase(port_); }
+  ~HostListener() override {
+    TheSockets().listeners.erase(port_);
+    TheSockets().closed_ports.insert(port_);
+    SetListening(port_, false);
+  }
   HostListener(const HostListener&) = delete;
   HostListener& operator=(const HostListener&) = delete;
 
@@ -178,8 +184,12 @@ void FlushLinks() {
 
 namespace eventlog::inline v1::net {
 
-absl::StatusOr<std::unique_ptr<Listener>> Listener::Listen(Loop* loop, const Options& /*options*/,
+absl::StatusOr<std::unique_ptr<Listener>> Listener::Listen(Loop* loop, const Options& options,
                                                            Accept accept) {
+  if (wasm::TheSockets().closed_ports.erase(options.port) > 0) {
+    wasm::SetListening(options.port, true);
+    return std::make_unique<wasm::HostListener>(loop, options.port, std::move(accept));
+  }
   std::deque<uint16_t>& ports = wasm::TheSockets().free_ports;
   if (ports.empty())
     return absl::FailedPreconditionError(

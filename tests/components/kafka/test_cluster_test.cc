@@ -1,4 +1,9 @@
 // Tests the simulated cluster of a TestBroker, and faults that affect a part of a request.
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
 #include <map>
 #include <random>
 #include <set>
@@ -68,6 +73,18 @@ class ThreeBrokers {
 bool IsServed(Client* client) {
   return client->TrySend(ApiVersionsRequest(), 0) &&
          client->TryReceive<ApiVersionsResponse>(api::kApiVersions, 0).has_value();
+}
+
+bool IsRefused(const std::string& address) {
+  const int client = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  sockaddr_in to = {};
+  to.sin_family = AF_INET;
+  to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  to.sin_port = htons(static_cast<uint16_t>(std::stoi(address.substr(address.rfind(':') + 1))));
+  const bool is_refused =
+      connect(client, reinterpret_cast<sockaddr*>(&to), sizeof to) != 0 && errno == ECONNREFUSED;
+  close(client);
+  return is_refused;
 }
 
 // Lists the error code of each partition of a response, which must name each topic once.
@@ -240,10 +257,11 @@ TEST_CASE("a stopped broker refuses clients, and its roles move", "[kafka]") {
   REQUIRE(IsServed(&connected));
   cluster->StopBroker(1);
   CHECK_FALSE(IsServed(&connected));
-  Client late(cluster.address(1));
-  CHECK_FALSE(IsServed(&late));
+  CHECK(IsRefused(cluster.address(1)));
+  Client bootstrap(cluster->address());
+  CHECK(IsServed(&bootstrap));
   int status = 0;
-  CHECK(Http(cluster.address(1), "GET /brokers", "", &status).at(0).at("running") == false);
+  CHECK(Http(cluster->address(), "GET /brokers", "", &status).at(0).at("running") == false);
 
   const MetadataResponse metadata = cluster.Metadata(3, "single");
   CHECK(metadata.brokers.size() == 2);
@@ -258,7 +276,7 @@ TEST_CASE("a stopped broker refuses clients, and its roles move", "[kafka]") {
   cluster->CreateTopic("new", {}, 1);
   CHECK(cluster.Describe("new", 3) == "2 of 2/2");
 
-  Http(cluster.address(1), "POST /brokers/start", R"({"broker": 1})", &status);
+  Http(cluster->address(), "POST /brokers/start", R"({"broker": 1})", &status);
   CHECK(cluster.Describe("t") == "2 of 123/123, 2 of 231/231");
   CHECK(cluster.Describe("single") == "1 of 1/1");
   Client(cluster.address(1)).Call<ElectLeadersResponse>(ElectLeadersRequest(), 2);

@@ -47,7 +47,7 @@ TEST_CASE("EntryChain accepts new entries after its tail is truncated", "[replic
   EntryChain chain = ChainOf({{1, 0}, {1, 1}, {1, 2}});
   chain.TruncateAfter({1, 0});
   CHECK(chain.last() == EntryId{1, 0});
-  chain.Append({{2, 0}, ""});
+  chain.Append({{2, 0}});
   CHECK(chain.Before({2, 0}) == EntryId{1, 0});
   chain.TruncateAfter({});
   CHECK(chain.last() == EntryId());

@@ -20,7 +20,8 @@ using internal::ReplicaNotes;
 
 const Leadership kLeadership = {0, 7, 11, {3, 11, 40}};
 const Pull kPull = {11, {2, 5}, {1, 9}, {{1, 12}, {2, 6}}};
-const PullResponse kPullResponse = {3, {2, 5}, {2, 6}, {{{3, 0}, ""}, {{3, 1}, "what changes"}}};
+const PullResponse kPullResponse = {
+    3, {2, 5}, {2, 6}, {{{3, 0}}, {{3, 1}, internal::EntryBody("what changes")}}};
 
 const internal::Roster kRoster = {2, {{11, "a:7000"}, {3, ""}, {40, "c:7000"}}, {5, 9}};
 

@@ -53,7 +53,7 @@ TEST_CASE("a follower overwrites entries that diverge from the new leader and pe
 TEST_CASE("a follower never replaces a committed entry", "[replication]") {
   Follower follower;
   follower.protocol.OnResponse(
-      {1, {1, 1}, {}, {{{1, 0}, ""}, {{1, 1}, "committed"}, {{1, 2}, ""}}});
+      {1, {1, 1}, {}, {{{1, 0}}, {{1, 1}, internal::EntryBody("committed")}, {{1, 2}}}});
   CHECK(follower.protocol.committed() == EntryId{1, 1});
   follower.Take(2, {1, 0}, {{2, 0}});
   CHECK(follower.protocol.chain().last() == EntryId{1, 2});

@@ -2,9 +2,9 @@
 
 outages.py BROKERS COMMAND...
 
-A broker first stops while the application is idle, and every order must then be received and billed once. It then
-stops while orders arrive. As with Kafka, an order may then be received again, and a producer that is not idempotent
-may store a bill twice.
+Every order must be billed, and none may be received again once it is committed. A broker first stops while the
+application is idle, and then while orders arrive. As with Kafka, a producer that is not idempotent may store a bill
+twice in the second case.
 """
 
 import os
@@ -24,6 +24,7 @@ class Outages:
         self._broker = broker
         self._output = output
         self._orders: list[str] = []
+        self._committed: Counter[str] = Counter()  # how often each was received
 
     def run(self, brokers: range) -> None:
         kafka = self._broker
@@ -33,8 +34,7 @@ class Outages:
             kafka.stop_broker(broker)
             self._bill(f"broker {broker} is stopped")
             kafka.start_broker(broker)
-        check("bills", self._bills(), Counter(self._orders))
-        check("received records", self._received(), Counter(self._orders))
+        self._check_no_extra_bills()
 
         for broker in brokers:
             self._order(100)
@@ -42,7 +42,7 @@ class Outages:
             self._bill(f"broker {broker} has stopped under load")
             kafka.start_broker(broker)
         if kafka.requests("InitProducerId"):
-            check("bills", self._bills(), self._received())
+            self._check_no_extra_bills()
         print(f"{self._bills().total() - len(self._orders)} duplicate bills", file=sys.stderr)
 
         kafka.stop_broker(brokers[0])
@@ -50,7 +50,10 @@ class Outages:
         kafka.reset()
         self._orders.clear()
         self._bill("a reset has ended an outage")
-        check("bills", self._bills(), Counter(self._orders))
+        check("billed orders", set(self._bills()), set(self._orders))
+
+    def _check_no_extra_bills(self) -> None:
+        check("bills that the producer has duplicated", self._bills() - self._received(), Counter())
 
     def _order(self, count: int) -> None:
         for number in range(count):
@@ -64,6 +67,10 @@ class Outages:
         while Counter(self._orders) - (bills := self._bills()):
             self._broker.wait_for("bills", bills.total() + 1, timeout=TIMEOUT)
         self._broker.wait_for_commits(GROUP, timeout=TIMEOUT)
+        received = self._received()
+        repeated = [order for order, count in self._committed.items() if received[order] > count]
+        check("committed orders that were received again", repeated, [])
+        self._committed = received
 
     def _bills(self) -> Counter[str]:
         return Counter((bill.value or b"").decode() for bill in self._broker.records("bills"))

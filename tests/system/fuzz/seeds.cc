@@ -336,7 +336,7 @@ void AddReplicas(SeedMaker* seeds) {
   const auto without_hash = [](const std::string& message) {
     return message.substr(0, message.size() - sizeof(uint64_t));
   };
-  internal::PullResponse answer = {2, {2, 1}, {2, 2}, {{{2, 3}, "change"}, {{2, 4}, ""}}};
+  internal::PullResponse answer = {2, {2, 1}, {2, 2}, {{{2, 3}, internal::EntryBody("change")}, {{2, 4}}}};
   seeds->Of("replica_message")
       .Add("leadership", without_hash(Encode(internal::Leadership{0, 7, 11, {3, 11}})))
       .Add("pull", without_hash(Encode(internal::Pull{2, {2, 2}, {2, 1}, {{2, 2}}})))
@@ -347,7 +347,7 @@ void AddReplicas(SeedMaker* seeds) {
       .Add("copy-deletion", without_hash(Encode(internal::CopyResponse{.deleted_below = 7})))
       .Add("cut", without_hash(Encode(answer)).substr(0, 60));
   answer.after = {2, 0};
-  answer.entries = {{{2, 9}, "part"}};
+  answer.entries = {{{2, 9}, internal::EntryBody("part")}};
   answer.part_left = 10;
   seeds->Add("part", without_hash(Encode(answer)));
   const internal::Roster roster = {2, {{11, "a:7000"}, {3, ""}}, {5}};

@@ -62,6 +62,7 @@ int32_t Brokers::FactorOf(const internal::TopicConfig& config) const {
 int32_t Brokers::ReachedBy(const net::Peer& peer) const {
   const std::vector<uint16_t>& ports = listeners_[peer.listener].ports;
   const auto port = std::find(ports.begin(), ports.end(), peer.local_port);
+  if (port == ports.end()) return topology_->Controller();  // the entrance of a test cluster
   return Topology::kFirst + static_cast<int32_t>(port - ports.begin());
 }
 

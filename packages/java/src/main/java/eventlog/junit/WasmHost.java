@@ -11,6 +11,7 @@ import com.dylibso.chicory.wasm.types.FunctionType;
 import com.dylibso.chicory.wasm.types.ValType;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
@@ -39,6 +40,7 @@ final class WasmHost implements Server {
   private final ByteArrayOutputStream errors = new ByteArrayOutputStream();
   private final CompletableFuture<String> end = new CompletableFuture<>();
   private final Map<Integer, WasmClient> clients = new HashMap<>();
+  private final Map<Integer, ServerSocketChannel> servers = new HashMap<>();
   private final ByteBuffer input = ByteBuffer.allocate(1 << 18);
   private final Selector selector = Selector.open();
   private final HeapShare heap = new HeapShare(); // guarded by this
@@ -50,10 +52,12 @@ final class WasmHost implements Server {
   private WasmHost() throws IOException {
     var system = WasiOptions.builder().withStderr(errors).build();
     var type = FunctionType.of(Collections.nCopies(4, ValType.I32), List.of());
+    var ofPort = FunctionType.of(List.of(ValType.I32, ValType.I32), List.of());
     var imports =
         ImportValues.builder()
             .addFunction(WasiPreview1.builder().withOptions(system).build().toHostFunctions())
-            .addFunction(new HostFunction("host", "send", type, this::send));
+            .addFunction(new HostFunction("host", "send", type, this::send))
+            .addFunction(new HostFunction("host", "listen", ofPort, this::setListening));
     wasm =
         Instance.builder(WasmBroker.load())
             .withMachineFactory(WasmBroker::create)
@@ -133,11 +137,9 @@ final class WasmHost implements Server {
         call("add_option", put(text, text.length));
       }
     }
-    for (int i = 0; i < Math.min(brokers, MAX_BROKERS); i++) {
-      var server = ServerSocketChannel.open();
-      server.configureBlocking(false).register(selector, SelectionKey.OP_ACCEPT);
-      var wanted = new InetSocketAddress(HOST, firstPort == 0 ? 0 : firstPort + i);
-      int port = server.bind(wanted, 1024).socket().getLocalPort();
+    int ports = Math.min(brokers, MAX_BROKERS) + (brokers > 1 && firstPort == 0 ? 1 : 0);
+    for (int i = 0; i < ports; i++) {
+      int port = listen(firstPort == 0 ? 0 : firstPort + i);
       if (address == null) address = HOST + ":" + port;
       call("add_port", port);
     }
@@ -145,6 +147,28 @@ final class WasmHost implements Server {
     if (wrong == 0) return;
     throw new IllegalStateException(
         "the broker cannot start: " + wasm.memory().readCString(wrong, UTF_8));
+  }
+
+  private int listen(int wanted) throws IOException {
+    var server = ServerSocketChannel.open();
+    server.configureBlocking(false).register(selector, SelectionKey.OP_ACCEPT);
+    int port = server.bind(new InetSocketAddress(HOST, wanted), 1024).socket().getLocalPort();
+    servers.put(port, server);
+    return port;
+  }
+
+  private long[] setListening(Instance from, long... values) {
+    try {
+      if (values[1] != 0) {
+        listen((int) values[0]);
+      } else {
+        servers.remove((int) values[0]).close();
+        selector.selectNow(); // a registered socket stays open until the next selection
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return null;
   }
 
   private void serve() {
@@ -176,6 +200,7 @@ final class WasmHost implements Server {
   }
 
   private void handle(SelectionKey key) throws IOException {
+    if (!key.isValid()) return;
     if (key.channel() instanceof ServerSocketChannel server) {
       SocketChannel channel = accept(server);
       if (channel == null) return;
