@@ -13,6 +13,7 @@ from statistics import median
 from tempfile import TemporaryDirectory
 
 EXAMPLE = Path(__file__).resolve().parent.parent / "examples/spring_boot"
+SPRING = "org.springframework.kafka.test"
 RUNS = 3
 
 
@@ -22,7 +23,8 @@ def use_spring_broker(project: Path) -> None:
     (tests / "ContainerShopTest.java").unlink()
     (tests / "OutageTest.java").unlink()
     for test in tests.iterdir():
-        test.write_text(test.read_text().replace("eventlog.junit.", "org.springframework.kafka.test.context."))
+        source = re.sub(r"eventlog.junit(?=.\w+Condition)", f"{SPRING}.condition", test.read_text())
+        test.write_text(source.replace("eventlog.junit", f"{SPRING}.context"))
     pom = project / "pom.xml"
     pom.write_text(re.sub(r"(?s)<dependency>\s*<groupId>eventlog<.*?</dependency>", "", pom.read_text()))
 

@@ -51,8 +51,8 @@ class Host {
   /** Returns the port of the address. The brokers use the ports from `port` on, or any free ports if it is 0. */
   async start(options: string[], brokers: number, numPartitions: number, port: number): Promise<number> {
     const ports: number[] = [];
-    const count = Math.min(brokers, maxBrokers) + (brokers > 1 && port === 0 ? 1 : 0);
-    for (let i = 0; i < count; ++i) ports.push(await this.#listen(port && port + i));
+    const count = Math.min(brokers, maxBrokers) + (brokers > 1 ? 1 : 0);
+    for (let i = 0; i < count; ++i) ports.push(await this.#listen(i === 0 ? port : 0));
     for (const option of options) this.#wasm.add_option(this.#put(Buffer.from(option)));
     this.#wasm.set_num_partitions(numPartitions);
     const wrong = this.#wasm.start(brokers);

@@ -90,7 +90,7 @@ class Broker:
 
     @property
     def bootstrap_servers(self) -> str:
-        """The addresses of all brokers, separated by commas, for clients that start while broker 1 is stopped."""
+        """The addresses of all brokers, separated by commas."""
         return ",".join(broker["address"] for broker in self._call("GET", "/brokers"))
 
     def inject(

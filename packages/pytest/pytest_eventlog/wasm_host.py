@@ -205,7 +205,7 @@ def main() -> None:
     port = int(os.environ.get("EVENTLOG_LISTEN", "").rpartition(":")[2] or 0)
     try:
         # Bind before compiling, because the port may no longer be reserved.
-        count = min(options.brokers, _MAX_BROKERS) + (options.brokers > 1 and port == 0)
+        count = min(options.brokers, _MAX_BROKERS) + (options.brokers > 1)
         servers = [_listen(each) for each in [port] + [0] * (count - 1)]
         host = Host(servers, options)
     except (OSError, ValueError) as error:

@@ -160,7 +160,7 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
     handler->Disconnect(connection);
   };
   service->sockets_ = std::move(sockets);
-  EVENTLOG_RETURN_IF_ERROR(service->AddBrokers(addresses));
+  EVENTLOG_RETURN_IF_ERROR(service->AddBrokers(addresses, !options.advertised_address.empty()));
   service->AnnounceToReplicas(addresses, MustLogIn(options.security));
   EVENTLOG_RETURN_IF_ERROR(service->loop_.Start());
   return service;
@@ -193,10 +193,11 @@ absl::StatusOr<std::unique_ptr<net::FrameServer>> Service::Listen(
   return server;
 }
 
-absl::Status Service::AddBrokers(const std::vector<net::Address>& addresses) {
+absl::Status Service::AddBrokers(const std::vector<net::Address>& addresses, bool is_advertised) {
   const int32_t count = brokers_.topology()->size();
   std::vector<net::Address> own = addresses;
-  if (count > 1 && addresses.front().port == 0) {
+  // Clients on other machines may be able to reach only the fixed ports.
+  if (count > 1 && (own.front().port == 0 || (own.front().is_local() && !is_advertised))) {
     own.resize(1);
     EVENTLOG_ASSIGN_OR_RETURN(entrance_, Listen(&own));
   }
@@ -205,6 +206,7 @@ absl::Status Service::AddBrokers(const std::vector<net::Address>& addresses) {
     for (net::Address& address : broker.addresses) {
       if (address.port != 0) address.port = static_cast<uint16_t>(address.port + number);
     }
+    if (number == 0 && entrance_ != nullptr) broker.addresses.front().port = 0;
     EVENTLOG_ASSIGN_OR_RETURN(broker.server, Listen(&broker.addresses));
     for (std::size_t i = 0; i < addresses.size(); ++i) brokers_.Add(i, broker.addresses[i].port);
   }

@@ -74,7 +74,7 @@ class Service {
           const TestSetup& test, internal::EventFd records_ready);
   // Listens at these addresses, one for each listener, and replaces their ports of 0.
   absl::StatusOr<std::unique_ptr<net::FrameServer>> Listen(std::vector<net::Address>* addresses);
-  absl::Status AddBrokers(const std::vector<net::Address>& addresses);
+  absl::Status AddBrokers(const std::vector<net::Address>& addresses, bool is_advertised);
   // Does nothing unless the log is replicated.
   void AnnounceToReplicas(const std::vector<net::Address>& addresses, bool has_logins);
   // Returns null unless the options enable the console or this is a test broker.
@@ -93,8 +93,8 @@ class Service {
   std::unique_ptr<Console> console_;       // null if disabled
   std::unique_ptr<net::HttpServer> http_;  // shared by all brokers
   net::FrameServerOptions sockets_;
-  // Has the server's address if there are several brokers and any port will do, so that each of
-  // them can close its own. It answers like the controller.
+  // Has the server's address if there are several brokers and the first can use any port, so that
+  // each of them can close its own. It answers like the controller.
   std::unique_ptr<net::FrameServer> entrance_;
   std::vector<BrokerSockets> servers_;
   std::string address_;

@@ -30,8 +30,9 @@ constexpr const char* kIgnoredSettings[] = {
     // threads, sockets, disks and metrics
     "background.threads", "confluent.support.*", "connections.max.idle.ms",
     "log.cleaner.backoff.ms", "log.cleaner.dedupe.*", "log.cleaner.io.*", "log.cleaner.threads",
-    "log.dir", "log.dirs", "log.flush.*", "log.initial.task.delay.ms", "metadata.*", "metric*",
-    "num.*.threads*", "queued.max.*", "socket.*",
+    "fetch.max.bytes", "max.connection*", "log.dir", "log.dirs", "log.flush.*",
+    "log.initial.task.delay.ms", "metadata.*", "metric*", "num.*.threads*", "queued.max.*",
+    "socket.*",
     // replication, and the internal topics
     "auto.leader.rebalance.enable", "leader.imbalance.*", "num.replica.*", "offsets.commit.*",
     "offsets.load.*", "offsets.topic.*", "replica.*", "*.replication.throttled.rate",
@@ -62,6 +63,7 @@ bool IsIgnoredSetting(const std::string& name) {
 std::string SettingNameOf(const std::string& given) {
   absl::string_view name = given;
   if (!absl::ConsumePrefix(&name, "KAFKA_")) return given;
+  absl::ConsumePrefix(&name, "CFG_");  // Bitnami's image
   return absl::StrReplaceAll(absl::AsciiStrToLower(name), {{"___", "-"}, {"__", "_"}, {"_", "."}});
 }
 
@@ -106,6 +108,11 @@ absl::Status TakeSecurity(const BrokerSetup& declared, ConfigValues* values,
   const auto supers = values->extract("super.users");
   const bool has_authorizer = values->erase("authorizer.class.name") > 0 || !supers.empty() ||
                               !declared.acls.empty() || !security->super_users.empty();
+  const auto everyone = values->extract("allow.everyone.if.no.acl.found");
+  if (has_authorizer && !everyone.empty() && everyone.mapped() != "false") {
+    return absl::InvalidArgumentError(
+        "allow.everyone.if.no.acl.found must be false: declare super.users or ACLs instead");
+  }
   for (const auto& [user, password] : passwords) {
     if (password.empty())
       return absl::InvalidArgumentError("the user " + user + " has no password");

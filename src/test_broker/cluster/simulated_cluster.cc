@@ -33,6 +33,13 @@ absl::Status CheckRequest(const ReplicaRequest& request, int32_t brokers) {
   return absl::OkStatus();
 }
 
+bool AllowsUncleanElection(const internal::TopicConfig& config) {
+  return std::ranges::any_of(config.kafka, [](const auto& each) {
+    const auto& [name, value] = each;
+    return name == "unclean.leader.election.enable" && value == "true";
+  });
+}
+
 // The stored form of a request is JSON: its factor, or its assignment. Anything else gives a
 // request that CheckRequest rejects.
 ReplicaRequest ParseReplicaRequest(const std::string& text) {
@@ -123,14 +130,20 @@ absl::Status SimulatedCluster::SetRunning(int32_t broker, bool runs,
   EVENTLOG_RETURN_IF_ERROR(CheckExists(broker));
   const std::vector<std::string> names = topics.Names();
   const internal::MutexLock lock(&mutex_);
+  std::set<int32_t> unclean;
   for (const std::string& name : names) {
     const auto topic = topics.Find(name);
     if (!topic.ok()) continue;
+    if (AllowsUncleanElection((*topic)->config())) unclean.insert((*topic)->id());
     for (int32_t i = 0; i < std::ssize((*topic)->partitions()); ++i) Placed(**topic, i);
   }
   runs ? static_cast<void>(stopped_.erase(broker)) : static_cast<void>(stopped_.insert(broker));
   for (auto& [id, partitions] : topics_) {
-    for (PartitionReplicas& replicas : partitions) Elect(&replicas);
+    for (PartitionReplicas& replicas : partitions) {
+      const bool is_candidate = runs && unclean.contains(id) && HasBroker(replicas.all, broker);
+      if (is_candidate && replicas.leader == kNoBroker) replicas.in_sync = {broker};
+      Elect(&replicas);
+    }
   }
   MoveOffStopped(&controller_);
   for (auto& [key, coordinator] : coordinators_) MoveOffStopped(&coordinator);

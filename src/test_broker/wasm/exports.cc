@@ -30,7 +30,6 @@ struct Module {
   std::string room;
   std::map<std::string, std::vector<std::string>> lists;  // the values of each repeatable option
   KafkaServerOptions options;
-  std::vector<uint16_t> ports;
   kafka::MemoryLimit memory_limit = {.used_bytes = AllocatedBytes};
   std::unique_ptr<TestBroker> broker;
 };
@@ -48,9 +47,6 @@ Module& TheModule() {
 }
 
 absl::Status StartBroker(int32_t brokers) {
-  if (const auto& ports = TheModule().ports; std::ssize(ports) == brokers && brokers > 0) {
-    TheModule().options.listen = "127.0.0.1:" + std::to_string(ports.front());
-  }
   auto& lists = TheModule().lists;
   EVENTLOG_ASSIGN_OR_RETURN(auto topics, kafka::ParseTopics(lists["--topic"]));
   BrokerSetup setup = {.acls = lists["--acl"]};
@@ -73,10 +69,8 @@ EVENTLOG_EXPORT(room) char* Room(uint32_t size) {
 }
 
 // Registers a port on 127.0.0.1. The first is the broker's address. Register one for each broker,
-// and one more before those if there are several whose ports are not fixed.
-EVENTLOG_EXPORT(add_port) void AddPort(uint32_t port) {
-  OfferPort(TheModule().ports.emplace_back(static_cast<uint16_t>(port)));
-}
+// and one more before those if there are several.
+EVENTLOG_EXPORT(add_port) void AddPort(uint32_t port) { OfferPort(static_cast<uint16_t>(port)); }
 
 // Adds a --topic, --config, --user or --acl option of `eventlog serve`, before `start`. The first
 // `size` bytes of the input buffer hold it, such as "--topic=orders:4".

@@ -36,3 +36,6 @@ export kcat
   expect "the first listener" "$(told 127.0.0.1:9092)" host.example:19092
   expect "the second listener" "$(told 127.0.0.1:29092)" 127.0.0.1:29092
   expect "the second listener of broker 2" "$("$kcat" -b 127.0.0.1:29093 -L | grep -c "at 127.0.0.1:2909[23]")" 2'
+# Broker 1 has its own port, so that the bootstrap address works while it is stopped.
+"$eventlog" serve --memory --listen 127.0.0.1:9092 --brokers 2 -- bash -euc '
+  expect "the fixed ports of brokers" "$("$kcat" -b 127.0.0.1:9092 -L | grep -o "at 127.0.0.1:909.\b")" "at 127.0.0.1:9093"'

@@ -294,6 +294,17 @@ TEST_CASE("a stopped broker refuses clients, and its roles move", "[kafka]") {
   CHECK(cluster.Metadata(3, "t").brokers.size() == 3);
 }
 
+TEST_CASE("an unclean election gives an offline partition to any replica", "[kafka]") {
+  const std::string is_unclean = GENERATE("true", "false");
+  const ThreeBrokers cluster({.settings = {{"KAFKA_CFG_UNCLEAN_LEADER_ELECTION_ENABLE", is_unclean},
+                                           {"allow.everyone.if.no.acl.found", "true"}}});
+  cluster->CreateTopic("t", {}, 2);
+  cluster->StopBroker(2);
+  cluster->StopBroker(1);
+  cluster->StartBroker(2);
+  CHECK(cluster.Describe("t", 3) == (is_unclean == "true" ? "2 of 12/2" : "-1 of 12/1"));
+}
+
 TEST_CASE("min.insync.replicas rejects acks=all while too few replicas run",
           "[kafka][not-disk][not-leader]") {
   const ThreeBrokers cluster({.settings = {{"min.insync.replicas", "2"}}});

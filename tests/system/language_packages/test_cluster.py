@@ -20,7 +20,7 @@ def test_a_cluster_accepts_records_while_enough_brokers_run() -> None:
     with start_broker({"orders": 1}, brokers=3, settings={"min.insync.replicas": 2}) as kafka:
         kafka.create_topic("notes", replication_factor=1)
         kafka.stop_broker(1)
-        assert produce(kafka.bootstrap_servers, "orders") is None
+        assert produce(kafka.address, "orders") is None
         kafka.stop_broker(2)
         assert produce(kafka.bootstrap_servers, "orders") == KafkaError.NOT_ENOUGH_REPLICAS
         kafka.start_broker(1)

@@ -3,6 +3,7 @@ package shop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import eventlog.junit.EmbeddedKafka;
+import eventlog.junit.EmbeddedKafkaCondition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -51,8 +52,8 @@ class EmbeddedClientsTest {
   }
 
   @Test
-  void theBrokerHasThePropertiesOfItsResource(EmbeddedKafkaBroker broker) {
-    try (var producer = producerOf(broker)) {
+  void theBrokerHasThePropertiesOfItsResource() {
+    try (var producer = producerOf(EmbeddedKafkaCondition.getBroker())) {
       assertThat(producer.send(new ProducerRecord<>("notes", "x".repeat(20_000))))
           .failsWithin(Duration.ofMinutes(1))
           .withThrowableThat()

@@ -6,7 +6,6 @@ import eventlog.junit.Broker;
 import eventlog.junit.EmbeddedKafka;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
-import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 
 /** Uses the {@link Broker} bean, which Spring's own annotation lacks. */
@@ -14,7 +13,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 @EmbeddedKafka(count = 3, topics = "bills", brokerProperties = "min.insync.replicas=2")
 class OutageTest extends ShopScenarios {
   @Test
-  void eachOrderIsBilledOnceDuringARollingRestart(@Autowired Broker cluster) {
+  void eachOrderIsBilledOnceDuringARollingRestart(Broker cluster) {
     var orders = new ArrayList<String>();
     for (int broker = 1; broker <= 3; broker++) {
       cluster.stopBroker(broker);

@@ -1,5 +1,6 @@
 package eventlog.junit;
 
+import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
 import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 import org.junit.platform.commons.support.AnnotationSupport;
+import org.springframework.beans.factory.annotation.ParameterResolutionDelegate;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.test.context.junit.jupiter.SpringExtension;
 
@@ -34,24 +36,37 @@ final class EmbeddedKafkaExtension
     Class<?> test = context.getRequiredTestClass();
     var annotation = AnnotatedElementUtils.findMergedAnnotation(test, EmbeddedKafka.class);
     if (annotation == null || usesSpring(context) || storeOf(context).get(KEY) != null) return;
-    storeOf(context).put(KEY, AnnotatedBroker.start(annotation, UnaryOperator.identity()));
+    var kafka = AnnotatedBroker.start(annotation, UnaryOperator.identity());
+    storeOf(context).put(KEY, kafka);
+    EmbeddedKafkaCondition.CURRENT.set(kafka);
   }
 
   @Override
   public void afterAll(ExtensionContext context) {
     EmbeddedKafkaKraftBroker own = storeOf(context).remove(KEY, KEY);
-    if (own != null) own.destroy();
+    if (own == null) return;
+    EmbeddedKafkaCondition.CURRENT.remove();
+    own.destroy();
   }
 
   @Override
   public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
     Class<?> type = parameter.getParameter().getType();
+    if (type == Broker.class && usesSpring(context)) {
+      // Spring resolves constructor parameters and those with @Autowired.
+      return parameter.getDeclaringExecutable() instanceof Method
+          && !ParameterResolutionDelegate.isAutowirable(
+              parameter.getParameter(), parameter.getIndex());
+    }
     boolean isBroker = type == Broker.class || (type != Object.class && type.isAssignableFrom(KEY));
     return isBroker && storeOf(context).get(KEY) != null;
   }
 
   @Override
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
+    if (usesSpring(context)) {
+      return SpringExtension.getApplicationContext(context).getBean(Broker.class);
+    }
     EmbeddedKafkaKraftBroker kafka = storeOf(context).get(KEY, KEY);
     return parameter.getParameter().getType() == Broker.class ? kafka.broker() : kafka;
   }

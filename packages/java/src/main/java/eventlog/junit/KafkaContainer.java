@@ -2,6 +2,7 @@ package eventlog.junit;
 
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.command.CreateContainerCmd;
+import com.github.dockerjava.api.model.PortBinding;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -19,9 +20,10 @@ import org.testcontainers.utility.DockerImageName;
  * no Docker. It requires Testcontainers' Kafka module, whose class it extends so that Spring Boot's
  * {@code @ServiceConnection} recognizes it.
  *
- * <p>Environment variables such as {@code KAFKA_NUM_PARTITIONS} are broker settings. The image and
- * Docker's options are ignored, so other containers cannot reach the broker. Methods that need a
- * real container, such as {@code execInContainer}, throw UnsupportedOperationException.
+ * <p>Environment variables such as {@code KAFKA_NUM_PARTITIONS} are broker settings. The first port
+ * binding selects the port. The image and Docker's other options are ignored, so other containers
+ * cannot reach the broker. Methods that need a real container, such as {@code execInContainer},
+ * throw UnsupportedOperationException.
  */
 public class KafkaContainer extends org.testcontainers.kafka.KafkaContainer {
   private static final String IMAGE = "apache/kafka";
@@ -53,6 +55,10 @@ public class KafkaContainer extends org.testcontainers.kafka.KafkaContainer {
     if (broker != null) return;
     Startables.deepStart(getDependencies()).join();
     var starting = new Broker();
+    if (!getPortBindings().isEmpty()) {
+      var bound = PortBinding.parse(getPortBindings().getFirst()).getBinding().getHostPortSpec();
+      if (bound != null) starting = starting.withPort(Integer.parseInt(bound));
+    }
     for (var variable : getEnvMap().entrySet()) {
       if (!variable.getKey().startsWith("KAFKA_")) continue;
       starting = starting.withSetting(variable.getKey(), variable.getValue());
@@ -90,6 +96,16 @@ public class KafkaContainer extends org.testcontainers.kafka.KafkaContainer {
   @Override
   public String getDockerImageName() {
     return IMAGE;
+  }
+
+  @Override
+  public String getContainerName() {
+    return toString();
+  }
+
+  @Override
+  public String toString() {
+    return "eventlog-" + Integer.toHexString(hashCode());
   }
 
   /** Returns an empty text. */

@@ -137,9 +137,10 @@ final class WasmHost implements Server {
         call("add_option", put(text, text.length));
       }
     }
-    int ports = Math.min(brokers, MAX_BROKERS) + (brokers > 1 && firstPort == 0 ? 1 : 0);
+    int ports = Math.min(brokers, MAX_BROKERS) + (brokers > 1 ? 1 : 0);
     for (int i = 0; i < ports; i++) {
-      int port = listen(firstPort == 0 ? 0 : firstPort + i);
+      // The second port is broker 1's own. Broker 2 follows the first port.
+      int port = listen(firstPort == 0 || i == 1 ? 0 : firstPort + Math.max(i - 1, 0));
       if (address == null) address = HOST + ":" + port;
       call("add_port", port);
     }
