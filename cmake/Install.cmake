@@ -5,7 +5,8 @@ include(CMakePackageConfigHelpers)
 
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/eventlog)
 
-install(TARGETS eventlog eventlog_testing eventlog_replication eventlog_connect EXPORT eventlog
+install(TARGETS eventlog eventlog_testing eventlog_replication eventlog_remote eventlog_connect
+  EXPORT eventlog
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT eventlog_library)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/eventlog
   DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT eventlog_library FILES_MATCHING PATTERN "*.h")

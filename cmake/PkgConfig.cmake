@@ -51,8 +51,8 @@ function(eventlog_install_pc target)
 endfunction()
 
 eventlog_install_pc(eventlog)
-foreach(name testing replication connect continuous_backup event_store streams text net lz4 kafka
-        kafka_server replication_tcp coordination_etcd coordination_zookeeper ${connectors})
+foreach(name testing replication remote connect continuous_backup event_store streams text net lz4
+        kafka kafka_server replication_tcp coordination_etcd coordination_zookeeper ${connectors})
   if(TARGET eventlog_${name})
     eventlog_install_pc(eventlog_${name})
   endif()

@@ -14,41 +14,12 @@
 #include "absl/time/time.h"
 #include "eventlog/eventlog.h"             // IWYU pragma: export
 #include "eventlog/replica_description.h"  // IWYU pragma: export
+#include "eventlog/transport.h"            // IWYU pragma: export
 
 namespace eventlog::inline v1 {
 namespace internal {
 class ReplicaNode;
-class Turns;
 }  // namespace internal
-
-// Carries requests and responses between replicas, as bytes. Any RPC mechanism can implement it.
-//
-// Messages may be lost, delayed, duplicated or reordered; replication tolerates that. No message
-// exceeds 1 MiB. Implementations must be thread-safe, and must outlive every Replica that uses
-// them.
-class Transport {
- public:
-  // Receives the response to one request. Call it at most once, from any thread. It does not block.
-  using Answer = std::function<void(absl::StatusOr<std::string> answer)>;
-  // Responds to one request, immediately or later. May be called from any thread, even after the
-  // Replica is destroyed. It does not block.
-  using Handler = std::function<void(std::string request, Answer answer)>;
-
-  virtual ~Transport() = default;
-
-  // Passes every request that arrives at `address` to `handler` from now on, replacing the previous
-  // handler. Replica::Open returns any error from this method.
-  [[nodiscard]] virtual absl::Status Serve(const std::string& address, Handler handler) = 0;
-  // Sends a request to the replica that serves `address`. Does not block.
-  virtual void Call(const std::string& address, std::string request, Answer answer) = 0;
-  // Checks that other replicas can reach a replica at this address. Replica::Open calls it with the
-  // advertised address, and returns any error. The default implementation returns OK.
-  [[nodiscard]] virtual absl::Status CheckReachable(const std::string& /*address*/) {
-    return absl::OkStatus();
-  }
-  // For FaultNetwork, whose replicas take turns on a manual clock. Do not override it.
-  virtual std::shared_ptr<internal::Turns> turns() { return nullptr; }
-};
 
 // An external store for one value that all replicas of a log can read and update. The value records
 // the leader and the replicas that may take over. A database row is sufficient.

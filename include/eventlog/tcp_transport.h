@@ -1,4 +1,4 @@
-// Replication over TCP. Link eventlog::replication_tcp, which depends on Asio and OpenSSL.
+// A Transport over TCP. Link eventlog::replication_tcp, which depends on Asio and OpenSSL.
 #pragma once
 
 #include <memory>
@@ -12,7 +12,7 @@ namespace eventlog::inline v1 {
 // How connections are made. Checked by NewTcpTransport.
 struct TcpTransportOptions {
   // Required for addresses that other machines can reach. Any peer with a certificate from the CA
-  // in `ca_file` can be a replica. Default: none.
+  // in `ca_file` can be a replica or a remote client. Default: none.
   TlsOptions tls = {};
   // Allows such addresses without TLS: any client that can reach the port can read the log. Default
   // false.

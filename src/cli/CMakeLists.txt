@@ -73,9 +73,10 @@ target_compile_definitions(eventlog_tool PRIVATE EVENTLOG_VERSION="${PROJECT_VER
 if(EVENTLOG_BUILD_KAFKA)
   target_sources(eventlog_tool PRIVATE
     command_line_connect.cc command_line_serve.cc connect_command.cc connectors.cc
-    console_command.cc replica_change_command.cc serve_command.cc served_replica.cc)
+    console_command.cc peer_transport.cc replica_change_command.cc serve_command.cc
+    served_replica.cc)
   target_link_libraries(eventlog_tool PRIVATE
-    eventlog::kafka eventlog::connect eventlog_net eventlog_replication_tcp ${pipeline}
+    eventlog::kafka eventlog::connect eventlog_net eventlog_remote eventlog_replication_tcp ${pipeline}
     ${coordinators})
   target_compile_definitions(eventlog_tool PRIVATE EVENTLOG_HAS_KAFKA)
 endif()

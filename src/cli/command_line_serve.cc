@@ -73,6 +73,23 @@ void AddTestOptions(CLI::App* sub, ServeCommand* command) {
   add("--acl", &command->acls, "RULE", "ACL such as 'allow ann Read topic orders' (repeatable)");
 }
 
+void AddRemoteOptions(CLI::App* sub, ServeCommand* command) {
+  CLI::Option* const remote =
+      sub->add_option("--remote", command->remote,
+                      "Also serve the library's API at this address, with full access")
+          ->check(NotEmpty())
+          ->type_name("ADDRESS:PORT")
+          ->excludes("--memory", "--read-only");
+  sub->add_option("--remote-ca", command->remote_ca,
+                  "CA certificate for verifying the clients of --remote")
+      ->type_name("FILE")
+      ->needs(remote);
+  sub->add_option("--remote-password-file", command->remote_password_file,
+                  "File with a password that the clients of --remote must present")
+      ->type_name("FILE")
+      ->needs(remote);
+}
+
 void AddReplicaOptions(CLI::App* sub, ServeCommand* command) {
   CLI::Option* const set =
       sub->add_option("--replica-set", command->replica_set,
@@ -180,6 +197,7 @@ void AddServe(CLI::App* app, std::vector<std::string> words, Action* action) {
       ->allow_extra_args(false)
       ->type_name("HOST:PORT");
   AddSecurityOptions(sub, &command);
+  AddRemoteOptions(sub, &command);
   AddReplicaOptions(sub, &command);
 }
 

@@ -387,6 +387,9 @@ struct ServeCommand {
   std::string replica_advertise = {};
   std::string replica_ca = {};
   std::string coordinator = {};  // a URL
+  std::string remote = {};       // the address for remote logs; empty: none
+  std::string remote_ca = {};
+  std::string remote_password_file = {};
 };
 absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output);
 

@@ -21,6 +21,7 @@
 #include "cli/connectors.h"
 #include "cli/open_log.h"
 #include "cli/output.h"
+#include "cli/peer_transport.h"
 #include "cli/result.h"
 #include "cli/served_replica.h"
 #include "cli/small_file.h"
@@ -28,6 +29,7 @@
 #include "eventlog/errors.h"
 #include "eventlog/kafka_server.h"
 #include "eventlog/log.h"
+#include "eventlog/remote.h"
 #include "eventlog/status_macros.h"
 #include "eventlog/testing/test_broker.h"
 #include "fmt/format.h"
@@ -194,6 +196,24 @@ absl::StatusOr<std::optional<KafkaServer>> StartServer(
   return std::nullopt;
 }
 
+// Empty without --remote.
+struct RemoteListener {
+  std::unique_ptr<Transport> transport;
+  LogServer server;
+};
+
+absl::StatusOr<RemoteListener> StartRemote(const ServeCommand& command, const Log& log) {
+  RemoteListener listener;
+  if (command.remote.empty()) return listener;
+  EVENTLOG_ASSIGN_OR_RETURN(
+      listener.transport,
+      OpenPeerTransport(command, {"--remote", command.remote, "--remote-ca", command.remote_ca}));
+  EVENTLOG_ASSIGN_OR_RETURN(listener.server,
+                            LogServer::Start(log, {listener.transport.get(), command.remote,
+                                                   command.remote_password_file}));
+  return listener;
+}
+
 // Blocks while the server runs. If `command` is given, runs it with the address and the other
 // `variables` in its environment, and waits until it exits. Otherwise prints `address`, and waits
 // for a stop signal, a closed output pipe or an error from `health_check`.
@@ -228,8 +248,10 @@ absl::StatusOr<int> ServeDirectory(const ServeCommand& command, const KafkaServe
   if (!command.shared) {
     EVENTLOG_ASSIGN_OR_RETURN(connectors, Connectors::Start(pipeline, log));
   }
+  EVENTLOG_ASSIGN_OR_RETURN(RemoteListener remote, StartRemote(command, log));
   EVENTLOG_ASSIGN_OR_RETURN(const int exit_code,
                             Serve(server->address(), words, output, health_check));
+  remote.server.Close();
   connectors = Connectors();
   server->Close();
   EVENTLOG_RETURN_IF_ERROR(log.Close());
@@ -247,8 +269,10 @@ absl::StatusOr<int> ServeReplica(const ServeCommand& command, const KafkaServerO
     connectors.ReportChanges();
     return replica->Maintain();
   };
+  EVENTLOG_ASSIGN_OR_RETURN(RemoteListener remote, StartRemote(command, replica->log()));
   EVENTLOG_ASSIGN_OR_RETURN(const int exit_code,
                             Serve(server.address(), words, output, health_check));
+  remote.server.Close();
   connectors = Connectors();
   replica->HandOver();
   server.Close();

@@ -7,13 +7,11 @@
 #include "absl/time/clock.h"
 #include "cli/open_log.h"
 #include "cli/output.h"
-#include "cli/small_file.h"
+#include "cli/peer_transport.h"
 #include "cli/stop.h"
 #include "eventlog/etcd_coordinator.h"
 #include "eventlog/postgres_coordinator.h"
 #include "eventlog/status_macros.h"
-#include "eventlog/tcp_transport.h"
-#include "net/address.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
@@ -46,29 +44,6 @@ absl::StatusOr<std::unique_ptr<Coordinator>> OpenCoordinator(const ServeCommand&
   return NewEtcdCoordinator(etcd);
 }
 
-absl::StatusOr<std::unique_ptr<Transport>> OpenTransport(const ServeCommand& command) {
-  TcpTransportOptions options = {.insecure_plaintext = command.insecure_plaintext,
-                                 .allow_local_users = command.allow_local_users};
-  EVENTLOG_ASSIGN_OR_RETURN(const net::Address address, net::ParseAddress(command.replica_listen));
-  if (command.replica_ca.empty()) {
-    if (address.is_local() || command.insecure_plaintext) return NewTcpTransport(options);
-    return absl::InvalidArgumentError(
-        "other machines can reach --replica-listen, and could read the log: pass --replica-ca, "
-        "--tls-certificate and --tls-key, or --insecure-plaintext");
-  }
-  EVENTLOG_ASSIGN_OR_RETURN(const std::string authority, ReadSmallFile(command.replica_ca));
-  const bool has_logins = !command.users_file.empty() || !command.super_users.empty();
-  if (has_logins && !command.tls.ca_file.empty() &&
-      ReadSmallFile(command.tls.ca_file).value_or("").contains(authority)) {
-    return absl::InvalidArgumentError(
-        "--replica-ca must differ from --tls-ca, or any client could join as a replica and bypass "
-        "the ACLs");
-  }
-  options.tls = command.tls;
-  options.tls.ca_file = command.replica_ca;
-  return NewTcpTransport(options);
-}
-
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<ServedReplica>> ServedReplica::Open(
@@ -76,7 +51,9 @@ absl::StatusOr<std::unique_ptr<ServedReplica>> ServedReplica::Open(
   auto served = std::make_unique<ServedReplica>();
   served->topics_ = std::move(topics);
   EVENTLOG_ASSIGN_OR_RETURN(served->coordinator_, OpenCoordinator(command));
-  EVENTLOG_ASSIGN_OR_RETURN(served->transport_, OpenTransport(command));
+  EVENTLOG_ASSIGN_OR_RETURN(served->transport_,
+                            OpenPeerTransport(command, {"--replica-listen", command.replica_listen,
+                                                        "--replica-ca", command.replica_ca}));
   EVENTLOG_ASSIGN_OR_RETURN(
       const LogOptions log,
       OptionsToRun({.directory = command.first, .max_record_bytes = command.max_record_bytes}));

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "client/dead_job_reader.h"
 #include "client/original_records.h"
+#include "client/remote_handles.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 
@@ -131,6 +132,8 @@ std::string DeadJobs::RemovalsTopicOf(std::string_view dead_letter_topic) {
 
 absl::StatusOr<std::vector<DeadJob>> DeadJobs::List(std::size_t limit,
                                                     std::string_view after) const {
+  if (auto* const remote = internal::RemoteOf(*log_))
+    return remote->ListDeadJobs(options_, limit, after);
   DeadJobReader reader(log_, options_);
   EVENTLOG_RETURN_IF_ERROR(OpenToRead(&reader));
   // If the dead letter of `after` has been deleted, so have all before it.
@@ -150,6 +153,7 @@ absl::StatusOr<std::vector<DeadJob>> DeadJobs::List(std::size_t limit,
 }
 
 absl::StatusOr<DeadJob> DeadJobs::Find(std::string_view id) const {
+  if (auto* const remote = internal::RemoteOf(*log_)) return remote->FindDeadJob(options_, id);
   DeadJobReader reader(log_, options_);
   EVENTLOG_RETURN_IF_ERROR(OpenToRead(&reader));
   EVENTLOG_ASSIGN_OR_RETURN(const auto found, reader.Locate({std::string(id)}));
@@ -164,20 +168,24 @@ absl::StatusOr<DeadJob> DeadJobs::Find(std::string_view id) const {
 }
 
 absl::StatusOr<int64_t> DeadJobs::Count() const {
+  if (auto* const remote = internal::RemoteOf(*log_)) return remote->CountDeadJobs(options_);
   DeadJobReader reader(log_, options_);
   EVENTLOG_RETURN_IF_ERROR(OpenToRead(&reader));
   return reader.Count();
 }
 
 absl::Status DeadJobs::Retry(absl::Span<const std::string> ids) const {
+  if (auto* const remote = internal::RemoteOf(*log_)) return remote->RetryDeadJobs(options_, ids);
   return DeadJobRemover(log_, options_, DeadJobRemover::kRetry).RemoveSome(ids);
 }
 
 absl::Status DeadJobs::Discard(absl::Span<const std::string> ids) const {
+  if (auto* const remote = internal::RemoteOf(*log_)) return remote->DiscardDeadJobs(options_, ids);
   return DeadJobRemover(log_, options_, DeadJobRemover::kDiscard).RemoveSome(ids);
 }
 
 absl::StatusOr<int64_t> DeadJobs::Purge() const {
+  if (auto* const remote = internal::RemoteOf(*log_)) return remote->PurgeDeadJobs(options_);
   return DeadJobRemover(log_, options_, DeadJobRemover::kDiscard).RemoveAll();
 }
 

@@ -3,20 +3,30 @@
 #include <utility>
 
 #include "client/handle_access.h"
+#include "client/remote_handles.h"
 #include "engine/maintenance/work_runner.h"
 #include "engine/topics/topic_state.h"
 
 namespace eventlog::inline v1::internal {
+namespace {
+
+// Returns null in a forked child.
+WorkRunner* WorkRunnerOf(const std::shared_ptr<TopicState>& topic) {
+  if (auto* const remote = RemoteOf(topic)) return remote->work_runner();
+  return topic->engine()->fork_guard().Forked() ? nullptr : topic->engine()->work_runner();
+}
+
+}  // namespace
 
 std::shared_ptr<DeferredWork> AttachWork(const ManagedTopic& topic,
                                          std::shared_ptr<DeferredWork> work) {
   const std::shared_ptr<TopicState>& state = HandleAccess::State(topic);
-  return state->engine()->work_runner()->Attach(state, std::move(work));
+  WorkRunner* const runner = WorkRunnerOf(state);
+  return runner == nullptr ? work : runner->Attach(state, std::move(work));
 }
 
 void CheckWorkWithin(const ManagedTopic& topic, absl::Duration delay) {
-  Engine* const engine = HandleAccess::State(topic)->engine();
-  if (!engine->fork_guard().Forked()) engine->work_runner()->CheckWithin(delay);
+  if (auto* const runner = WorkRunnerOf(HandleAccess::State(topic))) runner->CheckWithin(delay);
 }
 
 }  // namespace eventlog::inline v1::internal

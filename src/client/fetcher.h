@@ -62,9 +62,16 @@ class PartitionFetcher : public PartitionOffsets {
   std::optional<int64_t> position() const { return position_; }
   int32_t position_epoch() const { return position_epoch_; }
   void SetPosition(int64_t offset);
+  // Sets the position of an earlier fetcher. The next Fetch checks it for a truncation.
+  void RestorePosition(std::optional<int64_t> offset, int32_t epoch) {
+    position_ = offset;
+    position_epoch_ = epoch;
+    Forget();
+  }
   Origin& origin() { return origin_; }
   // Stops delivery before `offset`.
   void SetUntil(int64_t offset) { until_ = offset; }
+  std::optional<int64_t> until() const { return until_; }
   void SetPaused(bool paused) { paused_ = paused; }
   bool paused() const { return paused_; }
 

@@ -2,6 +2,7 @@
 
 #include "base/own_log.h"
 #include "client/handle_access.h"
+#include "client/remote_handles.h"
 #include "engine/call.h"
 #include "engine/offsets/runner_health.h"
 #include "eventlog/status_macros.h"
@@ -9,6 +10,7 @@
 namespace eventlog::inline v1 {
 
 absl::StatusOr<std::vector<RunnerHealth>> DescribeHealth(const Log& log) {
+  if (auto* const remote = internal::RemoteOf(log)) return remote->DescribeHealth();
   EVENTLOG_RETURN_IF_ERROR(internal::CheckIsOwnLog(log, "DescribeHealth"));
   internal::Engine* const engine = internal::HandleAccess::State(log).get();
   const internal::ReadingCall call(engine);
@@ -17,6 +19,7 @@ absl::StatusOr<std::vector<RunnerHealth>> DescribeHealth(const Log& log) {
 }
 
 absl::Status ReportHealth(Log& log, const HealthReport& report) {
+  if (auto* const remote = internal::RemoteOf(log)) return remote->ReportHealth(report);
   EVENTLOG_RETURN_IF_ERROR(internal::CheckIsOwnLog(log, "ReportHealth"));
   internal::Engine* const engine = internal::HandleAccess::State(log).get();
   const internal::Call call(engine);

@@ -2,12 +2,14 @@
 #pragma once
 
 #include <memory>
+#include <type_traits>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "engine/engine.h"
 #include "engine/offsets/group_offsets.h"
 #include "eventlog/status_macros.h"
+#include "group/reservations.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -23,6 +25,9 @@ auto Join(const std::shared_ptr<Engine>& engine, Options options)
     if (!absl::IsUnavailable(state.status()) || engine->role().changes() == changes) return state;
   }
   if (!options.group.empty()) engine->groups()->AwaitGuests();
+  if constexpr (std::is_same_v<Options, ConsumerOptions>) {
+    EVENTLOG_RETURN_IF_ERROR(CheckNotReserved(*engine->offsets(), options.group, options.assignor));
+  }
   return State::Create(engine, std::move(options));
 }
 

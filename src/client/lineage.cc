@@ -3,6 +3,7 @@
 #include "backup/replica_state.h"
 #include "base/own_log.h"
 #include "client/handle_access.h"
+#include "client/remote_handles.h"
 #include "engine/call.h"
 #include "engine/local_mutations.h"
 #include "engine/offsets/log_lineage.h"
@@ -35,6 +36,7 @@ absl::Status ChangeAdoption(Log& log, std::string_view name, int64_t offset) {
 }  // namespace
 
 absl::StatusOr<std::string> LineageOf(const Log& log) {
+  if (auto* const remote = internal::RemoteOf(log)) return remote->Lineage();
   EVENTLOG_RETURN_IF_ERROR(internal::CheckIsOwnLog(log, "LineageOf"));
   Engine* const engine = HandleAccess::State(log).get();
   const internal::ReadingCall call(engine);
@@ -50,11 +52,13 @@ absl::StatusOr<std::string> LineageOf(const Log& log) {
 }
 
 absl::Status AdoptTable(Log& log, std::string_view name) {
+  if (auto* const remote = internal::RemoteOf(log)) return remote->AdoptTable(name);
   EVENTLOG_RETURN_IF_ERROR(internal::CheckIsOwnLog(log, "AdoptTable"));
   return ChangeAdoption(log, name, 0);
 }
 
 absl::StatusOr<bool> IsAdopting(const Log& log, std::string_view name) {
+  if (auto* const remote = internal::RemoteOf(log)) return remote->IsAdopting(name);
   EVENTLOG_RETURN_IF_ERROR(internal::CheckIsOwnLog(log, "IsAdopting"));
   Engine* const engine = HandleAccess::State(log).get();
   const internal::ReadingCall call(engine);
@@ -65,6 +69,7 @@ absl::StatusOr<bool> IsAdopting(const Log& log, std::string_view name) {
 }
 
 absl::Status EndAdoption(Log& log, std::string_view name) {
+  if (auto* const remote = internal::RemoteOf(log)) return remote->EndAdoption(name);
   EVENTLOG_ASSIGN_OR_RETURN(const bool is_adopting, IsAdopting(log, name));
   return is_adopting ? ChangeAdoption(log, name, internal::kDeletesNote) : absl::OkStatus();
 }

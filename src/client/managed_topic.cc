@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "client/handle_access.h"
 #include "client/record_copier.h"
+#include "client/remote_handles.h"
 #include "engine/append/write_batch_state.h"
 #include "engine/call.h"
 #include "engine/local_mutations.h"
@@ -146,10 +147,11 @@ absl::StatusOr<ManagedTopic> ManagedTopic::Open(Log& log, std::string_view name,
 
 absl::StatusOr<int64_t> ManagedTopic::EndOffset() const {
   // A read-only log otherwise lags. It may already have read a segment that Erase has rewritten.
-  if (state_ != nullptr && state_->engine()->options().open_mode == OpenMode::kReadOnly) {
-    const internal::Call call(state_->engine());
+  internal::Engine* const engine = internal::EngineOfManaged(state_);
+  if (engine != nullptr && engine->options().open_mode == OpenMode::kReadOnly) {
+    const internal::Call call(engine);
     EVENTLOG_RETURN_IF_ERROR(call.status());
-    EVENTLOG_RETURN_IF_ERROR(state_->engine()->role().tailer()->RefreshPartition(*state_, 0));
+    EVENTLOG_RETURN_IF_ERROR(engine->role().tailer()->RefreshPartition(*state_, 0));
   }
   EVENTLOG_ASSIGN_OR_RETURN(const Watermarks watermarks,
                             internal::HandleAccess::Make<Topic>(state_).GetWatermarks(0));
@@ -158,6 +160,7 @@ absl::StatusOr<int64_t> ManagedTopic::EndOffset() const {
 
 absl::Status ManagedTopic::Read(ManagedRead* read, ConsumerRecords* records) const {
   records->Clear();
+  if (auto* const remote = internal::RemoteOf(state_)) return remote->Read(read, records);
   const internal::ReadingCall call(
       internal::EngineOfManaged(state_),
       [&](internal::Tailer* tailer) { return tailer->RefreshPartition(*state_, 0); });
@@ -170,6 +173,7 @@ absl::Status ManagedTopic::Read(ManagedRead* read, ConsumerRecords* records) con
 }
 
 absl::StatusOr<int64_t> ManagedTopic::Write(const ManagedWrite& write) const {
+  if (auto* const remote = internal::RemoteOf(state_)) return remote->Write(write);
   const internal::Call call(internal::EngineOfManaged(state_));
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_RETURN_IF_ERROR(state_->CheckNotDeleted());
@@ -195,6 +199,7 @@ absl::StatusOr<int64_t> ManagedTopic::Write(const ManagedWrite& write) const {
 }
 
 absl::Status ManagedTopic::CheckErasable() const {
+  if (auto* const remote = internal::RemoteOf(state_)) return remote->CheckErasable();
   const internal::Call call(internal::EngineOfManaged(state_));
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_RETURN_IF_ERROR(state_->CheckNotDeleted());
@@ -202,6 +207,7 @@ absl::Status ManagedTopic::CheckErasable() const {
 }
 
 absl::Status ManagedTopic::Erase(absl::Span<const int64_t> offsets) const {
+  if (auto* const remote = internal::RemoteOf(state_)) return remote->Erase(offsets);
   EVENTLOG_RETURN_IF_ERROR(CheckErasable());
   const internal::Call call(state_->engine());
   EVENTLOG_RETURN_IF_ERROR(call.status());

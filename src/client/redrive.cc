@@ -9,6 +9,7 @@
 #include "client/handle_access.h"
 #include "client/job_index_topic.h"
 #include "client/original_records.h"
+#include "client/remote_handles.h"
 #include "eventlog/dead_letter.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
@@ -181,6 +182,7 @@ class Redriver {
 }  // namespace
 
 absl::StatusOr<RedriveCounts> Redrive(Log* log, const RedriveOptions& options) {
+  if (auto* const remote = internal::RemoteOf(*log)) return remote->Redrive(options);
   if (options.group.empty()) {
     return internal::MakeError(ErrorReason::kInvalidOption, "RedriveOptions: 'group' must be set");
   }

@@ -1,5 +1,4 @@
-// Implements ShareConsumer. Each method creates a Call, which keeps the log open while the method
-// runs, and forwards to ShareConsumerState.
+// Implements ShareConsumer. Each method forwards to its ShareConsumerState.
 #include "eventlog/share_consumer.h"
 
 #include <utility>
@@ -11,9 +10,7 @@
 namespace eventlog::inline v1 {
 namespace {
 
-internal::Engine* EngineOf(const std::shared_ptr<internal::ShareConsumerState>& state) {
-  return state == nullptr ? nullptr : state->engine();
-}
+absl::Status NoShareConsumer() { return internal::Call(nullptr).status(); }
 
 }  // namespace
 
@@ -25,7 +22,7 @@ int32_t RecordView::delivery_count() const {
 ShareConsumer::ShareConsumer() = default;
 ShareConsumer::~ShareConsumer() {
   if (state_ == nullptr) return;
-  if (internal::CallMark::IsInside(state_->engine())) {
+  if (state_->IsInCall()) {
     internal::Leak(std::move(state_));
   } else {
     state_->Dispose();
@@ -45,20 +42,17 @@ absl::Status ShareConsumer::Poll(absl::Duration timeout, ConsumerRecords* record
 }
 
 absl::StatusOr<int> ShareConsumer::ReadyFd() {
-  const internal::Call call(EngineOf(state_));
-  EVENTLOG_RETURN_IF_ERROR(call.status());
+  if (state_ == nullptr) return NoShareConsumer();
   return state_->ReadyFd();
 }
 
 absl::Status ShareConsumer::Accept(const RecordView& record) {
-  const internal::Call call(EngineOf(state_));
-  EVENTLOG_RETURN_IF_ERROR(call.status());
+  if (state_ == nullptr) return NoShareConsumer();
   return state_->Accept(record);
 }
 
 absl::Status ShareConsumer::Release(const RecordView& record, absl::Duration delay) {
-  const internal::Call call(EngineOf(state_));
-  EVENTLOG_RETURN_IF_ERROR(call.status());
+  if (state_ == nullptr) return NoShareConsumer();
   return state_->Release(record, delay);
 }
 
@@ -68,8 +62,7 @@ absl::Status ShareConsumer::Reject(const RecordView& record, std::string_view re
 
 absl::Status ShareConsumer::Reject(const RecordView& record, std::string_view reason,
                                    std::string_view details) {
-  const internal::Call call(EngineOf(state_));
-  EVENTLOG_RETURN_IF_ERROR(call.status());
+  if (state_ == nullptr) return NoShareConsumer();
   return state_->Reject(record, {reason, details});
 }
 
@@ -78,14 +71,12 @@ absl::Status ShareConsumer::GiveBack(const RecordView& record) {
 }
 
 absl::Status ShareConsumer::GiveBack(const RecordView& record, absl::Duration delay) {
-  const internal::Call call(EngineOf(state_));
-  EVENTLOG_RETURN_IF_ERROR(call.status());
+  if (state_ == nullptr) return NoShareConsumer();
   return state_->GiveBack(record, delay);
 }
 
 absl::Status ShareConsumer::ExemptFromIsolation(const RecordView& record) {
-  const internal::Call call(EngineOf(state_));
-  EVENTLOG_RETURN_IF_ERROR(call.status());
+  if (state_ == nullptr) return NoShareConsumer();
   return state_->Exempt(record);
 }
 

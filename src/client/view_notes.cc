@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "client/handle_access.h"
+#include "client/remote_handles.h"
 #include "engine/call.h"
 #include "engine/local_mutations.h"
 #include "eventlog/status_macros.h"
@@ -18,6 +19,7 @@ std::string ViewNotePrefix(std::string_view store) { return "__:view:" + std::st
 
 absl::StatusOr<ViewNotes> ReadViewNotes(const Log& log, std::string_view store,
                                         std::string_view view) {
+  if (auto* const remote = RemoteOf(log)) return remote->ReadViewNotes(store, view);
   Engine* const engine = HandleAccess::State(log).get();
   const ReadingCall call(engine);
   EVENTLOG_RETURN_IF_ERROR(call.status());
@@ -33,6 +35,7 @@ absl::StatusOr<ViewNotes> ReadViewNotes(const Log& log, std::string_view store,
 absl::Status ChangeViewNotes(Log& log, std::string_view store, std::string_view view,
                              const ViewNoteChanges& changes) {
   if (changes.empty()) return absl::OkStatus();
+  if (auto* const remote = RemoteOf(log)) return remote->ChangeViewNotes(store, view, changes);
   Engine* const engine = HandleAccess::State(log).get();
   const Call call(engine);
   EVENTLOG_RETURN_IF_ERROR(call.status());

@@ -18,6 +18,7 @@ target_sources(eventlog_cold PRIVATE
   maintenance/expired_records.cc
   maintenance/retention_manager.cc maintenance/retention_rules.cc maintenance/seal_partitions.cc
   maintenance/thinner.cc maintenance/tombstone_readers.cc maintenance/work_runner.cc
+  offsets/reservation_expiry.cc
   queues/job_index.cc queues/job_outcomes.cc queues/queues_jobs.cc
   replicas/replica_erasures.cc
   storage/destroy.cc storage/locked_directory.cc storage/log_loader.cc storage/log_storage.cc

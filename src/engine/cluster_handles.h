@@ -1,7 +1,7 @@
-// Interfaces that let the public handles (Log, Topic, Producer and Consumer) use a Kafka cluster
-// instead of a directory. A handle has either an Engine or one of these objects. They are
-// implemented in src/services/kafka_client, so the core library does not depend on a network
-// client.
+// Interfaces that let the public handles (Log, Topic, Producer and Consumer) use a Kafka cluster or
+// a remote log instead of a directory. A handle has either an Engine or one of these objects. They
+// are implemented in src/services/kafka_client and src/services/remote, so the core library does
+// not depend on a network client.
 //
 // Methods fail like the public methods of the same names. A feature that a cluster lacks fails with
 // Unimplemented, and the message names the feature.
@@ -20,10 +20,16 @@
 
 namespace eventlog::inline v1::internal {
 
+class RemoteLogHandle;
+class RemoteTopicHandle;
+
 // Implements a Topic. Thread-safe.
 class ClusterTopic {
  public:
   virtual ~ClusterTopic() = default;
+  virtual RemoteTopicHandle* AsRemote() { return nullptr; }
+  // Whether a call has found the topic deleted.
+  virtual bool is_deleted() const { return false; }
   virtual int32_t partitions() const = 0;
   virtual absl::StatusOr<RecordMetadata> Append(const ProducerRecord& record) = 0;
   virtual absl::Status AppendAll(absl::Span<const ProducerRecord> records,
@@ -57,6 +63,8 @@ class ClusterConsumer {
   virtual absl::Status Commit(absl::Span<const TopicPartitionOffset> offsets) = 0;
   virtual absl::StatusOr<std::vector<TopicPartitionOffset>> Committed() = 0;
   virtual ConsumerGroupMetadata GroupMetadata() = 0;
+  virtual absl::Status CheckMembership() { return absl::OkStatus(); }
+  virtual absl::Status Rejoin() { return absl::OkStatus(); }
   virtual absl::Status SeekAll(const OffsetSpec& to) = 0;
   virtual absl::Status Seek(const TopicPartition& partition, const OffsetSpec& to) = 0;
   virtual absl::Status SeekTo(absl::Span<const TopicPartitionOffset> offsets) = 0;
@@ -73,6 +81,7 @@ class ClusterConsumer {
 class ClusterLog {
  public:
   virtual ~ClusterLog() = default;
+  virtual RemoteLogHandle* AsRemote() { return nullptr; }
   virtual absl::StatusOr<Topic> OpenTopic(std::string_view name, const TopicOptions& options,
                                           bool must_be_new) = 0;
   virtual absl::Status AlterTopic(std::string_view name, const TopicOptions& options,
@@ -82,7 +91,7 @@ class ClusterLog {
   virtual absl::StatusOr<std::vector<std::string>> ListTopics() = 0;
   virtual absl::StatusOr<Producer> NewProducer(ProducerOptions options) = 0;
   virtual absl::StatusOr<Consumer> NewConsumer(ConsumerOptions options) = 0;
-  virtual absl::StatusOr<ShareConsumer> NewShareConsumer() = 0;
+  virtual absl::StatusOr<ShareConsumer> NewShareConsumer(ShareConsumerOptions options) = 0;
   virtual absl::Status Write(const WriteBatch& batch, std::vector<RecordMetadata>* metadata) = 0;
   virtual absl::StatusOr<std::vector<std::string>> ListGroups() = 0;
   virtual absl::StatusOr<std::vector<TopicPartitionOffset>> CommittedOffsets(
@@ -91,8 +100,9 @@ class ClusterLog {
   virtual absl::Status AlterOffsets(std::string_view group,
                                     absl::Span<const TopicPartitionOffset> offsets) = 0;
   virtual absl::Status DeleteGroup(std::string_view group) = 0;
-  virtual absl::Status HoldRecords() = 0;
-  virtual absl::Status RunMaintenance() = 0;
+  virtual absl::Status HoldRecords(const HoldOptions& options) = 0;
+  virtual absl::Status RunMaintenance(absl::Duration budget) = 0;
+  virtual absl::Status CheckWritable() { return absl::OkStatus(); }
   virtual absl::Status Backup() = 0;
   virtual std::string cluster_id() = 0;
   virtual absl::Status Reopen() = 0;

@@ -7,6 +7,7 @@
 #include "engine/engine.h"
 #include "engine/engine_parts.h"
 #include "engine/tailing/log_tailer.h"
+#include "group/reservations.h"
 #include "io/posix_file_system.h"
 #include "io/read_only_files.h"
 
@@ -24,6 +25,7 @@ absl::Status Engine::OpenToRead() {
   LogTailer* const tailer = opened.get();
   UseTailer(std::move(opened));
   EVENTLOG_RETURN_IF_ERROR(tailer->Refresh());
+  EVENTLOG_RETURN_IF_ERROR(offsets_.Join(kOnlookerMark));
   tailer->StartTask();
   EVENTLOG_RETURN_IF_ERROR(scheduler_.Start());
   open_ = true;

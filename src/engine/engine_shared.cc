@@ -10,6 +10,7 @@
 #include "engine/maintenance/seal_partitions.h"
 #include "engine/tailing/log_tailer.h"
 #include "eventlog/status_macros.h"
+#include "group/reservations.h"
 #include "io/switched_files.h"
 #include "partition/external_writes.h"
 
@@ -138,6 +139,9 @@ absl::Status Engine::Quiesce(Gate* requests) {
     return absl::UnavailableError("it is executing a long call, such as a compaction");
   }
   if (is_served_.load()) return ServedError();
+  if (offsets_.IsActive(kRemoteServerMark)) {
+    return MakeError(ErrorReason::kNotLeader, "it serves the log to other machines");
+  }
   CloseOpenBatches();
   sender_.RunToEnd();
   compactor_.Stop();

@@ -12,7 +12,8 @@ namespace eventlog::inline v1::internal {
 struct TestOverrides {
   // Opens the logs that are neither shared nor read-only. It may call Log::Open itself.
   absl::StatusOr<Log> (*open)(LogOptions options) = nullptr;
-  void (*after_close)(const Engine* engine) = nullptr;
+  // Receives the Engine, or the ClusterLog of a remote log.
+  void (*after_close)(const void* log) = nullptr;
   // If positive, replaces the default segment size. It may be below the minimum of the option.
   int64_t segment_bytes = 0;
 };

@@ -26,6 +26,7 @@ void Fences::End(std::string_view group) {
   constexpr std::size_t kMaxLeft = 4096;
   MutexLock lock(&mutex_);
   const auto holder = holders_.find(group);
+  if (holder == holders_.end()) return;  // it joined before a LogServer enabled the fences
   holder->second.has_left = true;
   if (!std::exchange(holder->second.is_listed, true)) left_.push_back(holder);
   if (left_.size() <= kMaxLeft) return;

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "eventlog/status_macros.h"
+#include "group/reservations.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -174,6 +175,7 @@ absl::Status OffsetStore::Join(std::string_view group) {
 }
 
 absl::Status OffsetStore::JoinBriefly(std::string_view group) {
+  EVENTLOG_RETURN_IF_ERROR(CheckNotReserved(*this, group, Assignor::kExclusive));
   MutexLock lock(&mutex_);
   AwaitBriefMembersLocked(group);
   return Join(group, /*briefly=*/true);

@@ -8,6 +8,7 @@
 #include "base/process.h"
 #include "base/text.h"
 #include "engine/call.h"
+#include "engine/offsets/reservation_expiry.h"
 #include "engine/offsets/runner_health.h"
 #include "eventlog/interruptible.h"
 #include "fmt/format.h"
@@ -81,6 +82,7 @@ bool SharedProcess::RunAsOwner() {
   }
   const auto resume = [this] {
     engine_->ResumeGroups();
+    ExpireReservationsLater(engine_);
     MutexLock lock(&mutex_);
     resumed_.NotifyAll();
   };

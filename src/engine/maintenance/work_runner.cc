@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/cluster_handles.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/internal/deferred_work.h"
 #include "eventlog/interruptible.h"
@@ -90,7 +91,10 @@ void WorkRunner::Finish(absl::Duration next_check) {
 }
 
 void WorkRunner::DropDeletedTopics() {
-  std::erase_if(works_, [](const auto& each) { return !each.first->CheckNotDeleted().ok(); });
+  std::erase_if(works_, [](const auto& each) {
+    const ClusterTopic* const remote = each.first->cluster();
+    return remote != nullptr ? remote->is_deleted() : !each.first->CheckNotDeleted().ok();
+  });
 }
 
 void WorkRunner::Stop() {

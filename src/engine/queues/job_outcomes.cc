@@ -5,6 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "base/error.h"
+#include "engine/queues/first_job_id.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/dead_letter.h"
 #include "fmt/format.h"
@@ -77,10 +78,7 @@ std::optional<std::string_view> JobIdHeaderOf(const RecordView& letter) {
 std::string OriginalIdHeaderOf(std::string_view group) { return fmt::format("__job.id.{}", group); }
 
 std::string JobIdOf(const TopicState& topic, std::string_view group, const RecordView& record) {
-  const JobId own = JobId::Of(topic, record.partition(), {record.offset(), record.leader_epoch()});
-  const std::string_view original = record.headers().Last(OriginalIdHeaderOf(group)).value_or("");
-  // The header may have been copied from a record of another topic.
-  return original.starts_with(own.topic_id) ? std::string(original) : own.ToString();
+  return FirstJobId(JobId::Of(topic, 0, {}).topic_id, group, record);
 }
 
 JobOutcomes::JobOutcomes(const OpenTopics& topics, std::string_view group)

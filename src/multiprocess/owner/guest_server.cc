@@ -335,7 +335,7 @@ void GuestServer::ExecuteAdmin(const Line& line, MailboxSpinner* spinner) {
 }
 
 void GuestServer::ExecuteTake(const Line& line, MailboxSpinner* spinner) {
-  ShareConsumerState* worker = nullptr;
+  LocalShareConsumer* worker = nullptr;
   {
     // Begin and pause together. The guest's report that it has abandoned this request could
     // otherwise be applied before the jobs are acquired.
@@ -369,11 +369,11 @@ void GuestServer::ExecuteTakeOver(const Line& line) {
   };
   MutexLock lock(&mutex_);
   request_threads_.Join(/*all=*/false);
-  const absl::Status started = request_threads_.Start(take_over);
+  const absl::Status started = request_threads_.Start("eventlog-admin", take_over);
   if (!started.ok()) Respond(line, {started}, nullptr);
 }
 
-void GuestServer::PollJobs(const Line& line, ShareConsumerState* worker, DeadLetters dead_letters,
+void GuestServer::PollJobs(const Line& line, LocalShareConsumer* worker, DeadLetters dead_letters,
                            MailboxSpinner* spinner) {
   ConsumerRecords records;
   absl::Status polled = worker->PollOnce(&records, dead_letters);
@@ -400,7 +400,7 @@ void GuestServer::RunOnOwnThread(const std::function<void()>& work) {
   {
     MutexLock lock(&mutex_);
     request_threads_.Join(/*all=*/false);
-    if (request_threads_.Start(inside).ok()) return;
+    if (request_threads_.Start("eventlog-admin", inside).ok()) return;
   }
   work();
 }

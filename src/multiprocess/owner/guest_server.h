@@ -106,7 +106,7 @@ class GuestServer {
   void ExecuteTake(const Line& line, MailboxSpinner* spinner) EVENTLOG_LOCKS(mutex_);
   void ExecuteTakeOver(const Line& line) EVENTLOG_LOCKS(mutex_);
   // Polls for the line's guest, which must be paused, and then resumes it.
-  void PollJobs(const Line& line, ShareConsumerState* worker, DeadLetters dead_letters,
+  void PollJobs(const Line& line, LocalShareConsumer* worker, DeadLetters dead_letters,
                 MailboxSpinner* spinner) EVENTLOG_LOCKS(mutex_);
   // Runs `work` inside requests_, and on this thread if no other can be started.
   void RunOnOwnThread(const std::function<void()>& work) EVENTLOG_LOCKS(mutex_);

@@ -39,7 +39,7 @@ absl::Duration JobDispatcher::Dispatch(Pool* pool, absl::Duration now) {
     pool->watch.reset();  // so that appends wake no thread while all workers are busy
     return absl::InfiniteDuration();
   }
-  ShareConsumerState* const consumer = pool->idle.front()->consumer();
+  LocalShareConsumer* const consumer = pool->idle.front()->consumer();
   const int64_t topics = engine_->topics().changes();
   if (std::exchange(pool->watched_topics, topics) != topics) pool->watch.reset();
   if (pool->watch == nullptr) pool->watch = consumer->Watch(wake_);
@@ -62,7 +62,7 @@ absl::Duration JobDispatcher::Dispatch(Pool* pool, absl::Duration now) {
 }
 
 JobDispatcher::Worker::Worker(JobDispatcher* dispatcher, const ShareConsumerOptions& options,
-                              std::shared_ptr<ShareConsumerState> consumer,
+                              std::shared_ptr<LocalShareConsumer> consumer,
                               std::function<void()> notify)
     : dispatcher_(dispatcher),
       pool_(dispatcher->pools_.try_emplace({options.group, options.topics}).first),

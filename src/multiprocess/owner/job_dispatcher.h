@@ -14,11 +14,11 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "client/share_consumer_state.h"
+#include "client/local_share_consumer.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 
-// Guarded by the GuestServer's lock.
+// Not thread-safe. A LogServer uses one for its remote clients.
 class JobDispatcher {
  public:
   class Worker;
@@ -42,7 +42,7 @@ class JobDispatcher {
     std::list<Worker*> idle;
     int burst = 1;  // how many to wake next
     absl::Duration next_burst = -absl::InfiniteDuration();
-    std::shared_ptr<void> watch;  // see ShareConsumerState::Watch
+    std::shared_ptr<void> watch;  // see LocalShareConsumer::Watch
     int64_t watched_topics = 0;   // OpenTopics::changes() when `watch` was made
   };
   using Pools = std::map<std::pair<std::string, std::vector<std::string>>, Pool>;
@@ -64,12 +64,12 @@ class JobDispatcher::Worker {
  public:
   // `notify` is called when the worker should ask for jobs. It is then no longer idle.
   Worker(JobDispatcher* dispatcher, const ShareConsumerOptions& options,
-         std::shared_ptr<ShareConsumerState> consumer, std::function<void()> notify);
+         std::shared_ptr<LocalShareConsumer> consumer, std::function<void()> notify);
   ~Worker();
   Worker(const Worker&) = delete;
   Worker& operator=(const Worker&) = delete;
 
-  ShareConsumerState* consumer() const { return consumer_.get(); }
+  LocalShareConsumer* consumer() const { return consumer_.get(); }
   enum class State {
     kIdle,     // it has found no job
     kWorking,  // it has jobs, so it may not react soon
@@ -84,7 +84,7 @@ class JobDispatcher::Worker {
 
   JobDispatcher* const dispatcher_;
   const Pools::iterator pool_;
-  const std::shared_ptr<ShareConsumerState> consumer_;
+  const std::shared_ptr<LocalShareConsumer> consumer_;
   const std::function<void()> notify_;
   std::optional<std::list<Worker*>::iterator> idle_;
 };

@@ -15,9 +15,9 @@ namespace eventlog::inline v1::internal::multiprocess {
 class RequestThreads {
  public:
   // Fails like Thread::Start.
-  absl::Status Start(std::function<void()> run) {
+  absl::Status Start(ThreadName name, std::function<void()> run) {
     Running& running = running_.emplace_back();
-    absl::Status started = running.thread.Start("eventlog-admin", [&running, run = std::move(run)] {
+    absl::Status started = running.thread.Start(name, [&running, run = std::move(run)] {
       run();
       running.is_done.store(true);
     });

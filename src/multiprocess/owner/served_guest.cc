@@ -7,7 +7,7 @@
 #include "engine/topics/topic_manager.h"
 #include "engine/topics/topic_state.h"
 #include "format/records_access.h"
-#include "multiprocess/protocol/claim_jobs.h"
+#include "group/reservations.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 namespace {
@@ -24,7 +24,8 @@ std::vector<TopicPartition> Without(const std::vector<TakenPartition>& all,
   return rest;
 }
 
-GuestJob JobOf(const RecordView& view, const HeldRecord& held, int32_t deliveries) {
+GuestJob JobOf(const RecordView& view, int32_t deliveries) {
+  const HeldRecord held = ShareHold::Of(view)->At(view.offset());
   GuestJob job = {*held.topic->name(), held.topic->id(),    view.partition(),
                   view.offset(),       view.leader_epoch(), RecordsAccess::TimestampMs(view),
                   held.holder,         deliveries};
@@ -46,34 +47,20 @@ ServedGuest::ServedGuest(GuestEnvironment environment, Hello hello, bool keeps_p
     if (consumer.member != nullptr && keeps_partitions)
       consumer.member->Claim(consumer.state.member->owned);
   }
-  for (const Holding& holding : hello.holdings) {
-    auto queue = ClaimJobs(holding, process_.id(), engine_);
-    if (!queue.ok()) continue;
-    Held& held = held_[holding.holder] = {*std::move(queue), holding.retries};
-    for (const Holding::Job& job : holding.jobs) held.offsets.push_back(job.offset);
-  }
+  for (const Holding& holding : hello.holdings) jobs_.Claim(holding, process_.id());
 }
 
 ServedGuest::~ServedGuest() {
   registration_.reset();
-  const Cause cause = is_closing_ ? Cause::kGuestClosed : Cause::kGuestEnded;
-  for (const auto& [holder, held] : held_) Free(holder, held, cause);
+  jobs_.FreeAll(is_closing_ ? LentJobs::Cause::kClosed : LentJobs::Cause::kEnded);
 }
 
 void ServedGuest::Take(Report report) {
   is_listening_ = true;
   is_closing_ = is_closing_ || report.closes;
   report_ = std::max(report_, report.number);
-  for (const ShareHolder holder : report.let_go) {
-    const auto held = held_.extract(holder);
-    if (!held.empty()) Free(holder, held.mapped(), Cause::kAbandoned);
-  }
-  for (const int64_t take : report.abandoned) {
-    std::erase_if(held_, [take](const auto& entry) {
-      if (entry.second.take == take) Free(entry.first, entry.second, Cause::kNeverReceived);
-      return entry.second.take == take;
-    });
-  }
+  for (const ShareHolder holder : report.let_go) jobs_.Free(holder, LentJobs::Cause::kAbandoned);
+  for (const int64_t take : report.abandoned) jobs_.FreeTaken(take);
   if (!report.consumers.empty() || !report.removed.empty()) {
     UpdateConsumers(std::move(report.consumers), report.removed);
   }
@@ -84,7 +71,7 @@ void ServedGuest::Take(Report report) {
 void ServedGuest::UpdateConsumers(std::vector<RegistrationState> states,
                                   const std::vector<int64_t>& removed) {
   registration_.reset();
-  ForgetAcknowledged();  // so that an unused queue can be dropped when its consumer leaves
+  jobs_.ForgetAcknowledged();  // so that an unused queue can be dropped when its consumer leaves
   for (const int64_t id : removed) consumers_.erase(id);
   for (RegistrationState& state : states) {
     Registration& consumer = consumers_[state.id];
@@ -137,7 +124,7 @@ absl::Status ServedGuest::JoinAsWorker(Registration* consumer) {
   // A non-owning pointer, because the engine owns this object.
   EVENTLOG_ASSIGN_OR_RETURN(
       auto state,
-      ShareConsumerState::Create({std::shared_ptr<Engine>(), engine_}, options, &process_));
+      LocalShareConsumer::Create({std::shared_ptr<Engine>(), engine_}, options, &process_));
   consumer->worker = std::make_unique<JobDispatcher::Worker>(server_.jobs, options,
                                                              std::move(state), [this, consumer] {
                                                                consumer->has_jobs = true;
@@ -149,6 +136,7 @@ absl::Status ServedGuest::JoinAsWorker(Registration* consumer) {
 absl::Status ServedGuest::JoinGroup(const MemberState& state, Registration* consumer) {
   EVENTLOG_RETURN_IF_ERROR(CheckGroupName(state.group));
   EVENTLOG_RETURN_IF_ERROR(engine_->shares()->CheckHasOffsets(state.group));
+  EVENTLOG_RETURN_IF_ERROR(CheckNotReserved(*engine_->offsets(), state.group, state.assignor));
   const Subscription subscription(state.topics);
   EVENTLOG_RETURN_IF_ERROR(subscription.Check());
   for (const TopicRef& topic : state.named) {
@@ -264,7 +252,7 @@ std::optional<GroupChange> ServedGuest::ChangeOf(Registration* consumer) {
 
 // --- Jobs
 
-ShareConsumerState* ServedGuest::FindWorker(int64_t consumer) const {
+LocalShareConsumer* ServedGuest::FindWorker(int64_t consumer) const {
   const auto found = consumers_.find(consumer);
   const bool is_worker = found != consumers_.end() && found->second.worker != nullptr;
   return is_worker ? found->second.worker->consumer() : nullptr;
@@ -274,19 +262,11 @@ Response ServedGuest::DeliverJobs(const TakeJobs& request, absl::Status status,
                                   const ConsumerRecords& records) {
   Response response = {std::move(status)};
   const auto found = consumers_.find(request.consumer);
-  ShareConsumerState* const worker = found->second.worker->consumer();
-  ForgetAcknowledged();
-  // The delivery count of each job in the current ShareHold, by offset.
-  std::map<int64_t, int32_t> deliveries;
-  for (const RecordView& view : records) {
-    const ShareHold* const hold = ShareHold::Of(view);
-    const HeldRecord job = hold->At(view.offset());
-    for (const ShareRange& range : hold->Detach()) deliveries[range.begin] = range.deliveries;
-    Held& held =
-        held_.try_emplace(job.holder, Held{job.queue, worker->retries(), {}, request.number})
-            .first->second;
-    held.offsets.push_back(view.offset());
-    response.jobs.push_back(JobOf(view, job, deliveries[view.offset()]));
+  LocalShareConsumer* const worker = found->second.worker->consumer();
+  jobs_.ForgetAcknowledged();
+  const std::vector<int32_t> deliveries = jobs_.Add(records, worker->retries(), request.number);
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    response.jobs.push_back(JobOf(records[i], deliveries[i]));
   }
   response.has_more = !response.status.ok() || worker->has_updates();
   found->second.has_jobs = false;
@@ -295,40 +275,6 @@ Response ServedGuest::DeliverJobs(const TakeJobs& request, absl::Status status,
                                  : response.jobs.empty() ? State::kIdle
                                                          : State::kWorking);
   return response;
-}
-
-void ServedGuest::ForgetAcknowledged() {
-  std::erase_if(held_, [](auto& entry) {
-    const auto& [holder, held] = entry;
-    ShareQueue* const queue = held.queue.get();
-    MutexLock lock(&queue->mutex);
-    for (const int64_t offset : held.offsets) {
-      if (queue->records.Held(offset, holder).has_value()) return false;
-    }
-    return true;
-  });
-}
-
-void ServedGuest::Free(ShareHolder holder, const Held& held, Cause cause) {
-  ShareQueue* const queue = held.queue.get();
-  {
-    Wakeups wakeups;
-    MutexLock lock(&queue->mutex);
-    for (const int64_t offset : held.offsets) {
-      if (cause == Cause::kGuestEnded) {
-        queue->records.Lose(offset, holder);
-      } else if (cause == Cause::kGuestClosed) {
-        queue->records.Drop(offset, holder, {.backoff_ms = 0});
-      } else if (cause == Cause::kAbandoned) {
-        queue->records.Drop(offset, holder, held.retries);
-      } else if (queue->records.Held(offset, holder).has_value()) {
-        queue->records.UndoHold(offset);
-      }
-      queue->before.Drop(offset, holder, held.retries);
-    }
-    queue->waiters.NotifyLocked(&wakeups);
-  }
-  queue->isolation->NoteRelease();
 }
 
 }  // namespace eventlog::inline v1::internal::multiprocess

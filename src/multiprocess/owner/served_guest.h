@@ -12,6 +12,7 @@
 
 #include "engine/engine.h"
 #include "multiprocess/owner/job_dispatcher.h"
+#include "multiprocess/owner/lent_jobs.h"
 #include "multiprocess/protocol/messages.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
@@ -44,7 +45,7 @@ class ServedGuest {
   bool has_blocked_join() const { return has_blocked_join_; }
   // Returns the share consumer that polls on behalf of the guest's, or null if there is none. It
   // stays valid until the next report.
-  ShareConsumerState* FindWorker(int64_t consumer) const;
+  LocalShareConsumer* FindWorker(int64_t consumer) const;
   // Takes over the jobs that a poll of that share consumer has returned with `status`.
   Response DeliverJobs(const TakeJobs& request, absl::Status status,
                        const ConsumerRecords& records);
@@ -66,12 +67,6 @@ class ServedGuest {
     std::shared_ptr<Partition> partition;
     int64_t sent_end = -1;
   };
-  struct Held {
-    std::shared_ptr<ShareQueue> queue;
-    ShareRetries retries;
-    std::vector<int64_t> offsets;
-    int64_t take = 0;  // number of its TakeJobs request; 0 if reclaimed
-  };
 
   void UpdateConsumers(std::vector<RegistrationState> states, const std::vector<int64_t>& removed);
   // Adds newly registered consumers to their groups. After a failover, consumers that the previous
@@ -85,15 +80,6 @@ class ServedGuest {
   void Listen();
   std::optional<ConsumerUpdate> UpdateFor(Registration* consumer);
   static std::optional<GroupChange> ChangeOf(Registration* consumer);
-  enum class Cause {
-    kNeverReceived,  // the delivery does not count
-    kAbandoned,      // the worker has failed
-    kGuestClosed,    // the jobs are available immediately
-    kGuestEnded,     // the jobs are lost
-  };
-  // Releases those of the jobs that are still held.
-  static void Free(ShareHolder holder, const Held& held, Cause cause);
-  void ForgetAcknowledged();
 
   Engine* const engine_;
   const GuestEnvironment server_;
@@ -101,7 +87,7 @@ class ServedGuest {
   WorkerProcess process_;
   std::map<int64_t, Registration> consumers_;
   std::map<const Partition*, Watched> watched_;
-  std::map<ShareHolder, Held> held_;
+  LentJobs jobs_{engine_};
 
   bool is_closing_ = false;
   bool is_listening_ = false;

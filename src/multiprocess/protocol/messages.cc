@@ -2,40 +2,16 @@
 
 #include <tuple>
 
-#include "multiprocess/protocol/wire.h"
+#include "format/wire_fields.h"
+#include "multiprocess/protocol/holding_fields.h"
 
-namespace eventlog::inline v1::internal::multiprocess {
-
-// These use structured bindings so that they fail to compile when a field is added to the options.
-// Otherwise the new field would silently not be sent to the owner.
-auto FieldsOf(Wire, TopicOptions& options) {
-  auto& [a, b, c, d, e, f, g, h, i, j, k, l] = options;
-  return std::tie(a, b, c, d, e, f, g, h, i, j, k, l);
-}
-auto FieldsOf(Wire, ShareConsumerOptions& options) {
-  auto& [a, b, c, d, e, f, g] = options;
-  return std::tie(a, b, c, d, e, f, g);
-}
-
-auto FieldsOf(Wire, TopicPartition& m) { return std::tie(m.topic, m.partition); }
-auto FieldsOf(Wire, TopicPartitionOffset& m) {
-  return std::tie(m.topic, m.partition, m.offset, m.leader_epoch, m.metadata);
-}
-auto FieldsOf(Wire, ConsumerGroupMetadata& m) {
-  return std::tie(m.group, m.generation, m.member_id);
-}
-auto FieldsOf(Wire, GroupDescription::Member& m) {
-  return std::tie(m.member_id, m.partitions, m.last_poll);
-}
-auto FieldsOf(Wire, GroupDescription::Partition& m) { return std::tie(m.committed, m.lag); }
-auto FieldsOf(Wire, GroupDescription& m) { return std::tie(m.name, m.members, m.partitions); }
+namespace eventlog::inline v1::internal {
 
 auto FieldsOf(Wire, EventQueue::Event& m) {
   return std::tie(m.kind, m.topic, m.partition, m.bytes, m.duration, m.message);
 }
 auto FieldsOf(Wire, TakenPartition& m) { return std::tie(m.partition, m.topic_id, m.begin); }
 auto FieldsOf(Wire, GroupChange& m) { return std::tie(m.revoked, m.taken); }
-auto FieldsOf(Wire, ShareRetries& m) { return std::tie(m.backoff_ms, m.delivery_count_limit); }
 auto FieldsOf(Wire, ReceiptPart& m) {
   return std::tie(m.first_offset, m.records, m.leader_epoch, m.topic_id, m.partition);
 }
@@ -48,9 +24,12 @@ auto FieldsOf(Wire, JobQuery& m) { return std::tie(m.group, m.partition, m.begin
 auto FieldsOf(Wire, JobRange& m) {
   return std::tie(m.begin, m.end, m.deliveries, m.is_held, m.wait_ms);
 }
+auto FieldsOf(Wire, WriteLimits& m) { return std::tie(m.max_record_bytes, m.max_write_bytes); }
+auto FieldsOf(Wire, ManagedCondition& m) { return std::tie(m.from, m.selectors); }
+
+namespace multiprocess {
 
 auto FieldsOf(Wire, Greeting& m) { return std::tie(m.protocol, m.owner, m.refusal); }
-auto FieldsOf(Wire, TopicRef& m) { return std::tie(m.name, m.id); }
 auto FieldsOf(Wire, MemberState& m) {
   return std::tie(m.group, m.assignor, m.id, m.topics, m.named, m.owned, m.changes, m.has_followed,
                   m.last_poll_ms);
@@ -58,12 +37,7 @@ auto FieldsOf(Wire, MemberState& m) {
 auto FieldsOf(Wire, RegistrationState& m) {
   return std::tie(m.id, m.is_new, m.partitions, m.member, m.worker);
 }
-auto FieldsOf(Wire, Holding::Job& m) { return std::tie(m.offset, m.deliveries); }
-auto FieldsOf(Wire, Holding& m) {
-  return std::tie(m.holder, m.group, m.topic, m.partition, m.retries, m.jobs);
-}
 auto FieldsOf(Wire, Hello& m) { return std::tie(m.guest, m.generation, m.consumers, m.holdings); }
-auto FieldsOf(Wire, WriteLimits& m) { return std::tie(m.max_record_bytes, m.max_write_bytes); }
 auto FieldsOf(Wire, Welcome& m) {
   return std::tie(m.log_ms, m.keeps_partitions, m.refusal, m.limits);
 }
@@ -84,7 +58,6 @@ auto FieldsOf(Wire, JobRef& m) {
 auto FieldsOf(Wire, WriteElements::Record& m) { return std::tie(m.topic, m.record); }
 auto FieldsOf(Wire, WriteElements::Commit& m) { return std::tie(m.group, m.offset); }
 auto FieldsOf(Wire, WriteElements::Version& m) { return std::tie(m.topic, m.key, m.version); }
-auto FieldsOf(Wire, ManagedCondition& m) { return std::tie(m.from, m.selectors); }
 auto FieldsOf(Wire, WriteElements::Managed& m) { return std::tie(m.topic, m.condition); }
 auto FieldsOf(Wire, WriteElements::Fencing& m) { return std::tie(m.members, m.topics); }
 auto FieldsOf(Wire, WriteElements& m) { return std::tie(m.wall_ms, m.elements, m.fencing); }
@@ -144,4 +117,5 @@ template bool Decode(std::string_view, Request*);
 template void Encode(const Response&, std::string*);
 template bool Decode(std::string_view, Response*);
 
-}  // namespace eventlog::inline v1::internal::multiprocess
+}  // namespace multiprocess
+}  // namespace eventlog::inline v1::internal

@@ -107,7 +107,7 @@ absl::StatusOr<Consumer> KafkaLog::NewConsumer(ConsumerOptions options) {
   return HandleAccess::MakeOfCluster<Consumer>(std::move(consumer));
 }
 
-absl::StatusOr<ShareConsumer> KafkaLog::NewShareConsumer() {
+absl::StatusOr<ShareConsumer> KafkaLog::NewShareConsumer(ShareConsumerOptions /*options*/) {
   return absl::UnimplementedError("Log::NewShareConsumer: librdkafka does not support work queues");
 }
 
@@ -193,11 +193,11 @@ absl::Status KafkaLog::DeleteGroup(std::string_view group) {
   return DeleteRemoteGroup(session_->group_client(), std::string(group));
 }
 
-absl::Status KafkaLog::RunMaintenance() {  // a cluster runs its own maintenance
-  return SessionCall(session_.get()).status();
+absl::Status KafkaLog::RunMaintenance(absl::Duration /*budget*/) {
+  return SessionCall(session_.get()).status();  // a cluster runs its own maintenance
 }
 
-absl::Status KafkaLog::HoldRecords() {
+absl::Status KafkaLog::HoldRecords(const HoldOptions& /*options*/) {
   return absl::UnimplementedError(
       "Log::HoldRecords: Kafka cannot retain records until a group has read them");
 }

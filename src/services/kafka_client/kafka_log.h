@@ -26,7 +26,7 @@ class KafkaLog final : public internal::ClusterLog {
   absl::StatusOr<std::vector<std::string>> ListTopics() override;
   absl::StatusOr<Producer> NewProducer(ProducerOptions options) override;
   absl::StatusOr<Consumer> NewConsumer(ConsumerOptions options) override;
-  absl::StatusOr<ShareConsumer> NewShareConsumer() override;
+  absl::StatusOr<ShareConsumer> NewShareConsumer(ShareConsumerOptions options) override;
   absl::Status Write(const WriteBatch& batch, std::vector<RecordMetadata>* metadata) override;
   absl::StatusOr<std::vector<std::string>> ListGroups() override;
   absl::StatusOr<std::vector<TopicPartitionOffset>> CommittedOffsets(
@@ -35,8 +35,8 @@ class KafkaLog final : public internal::ClusterLog {
   absl::Status AlterOffsets(std::string_view group,
                             absl::Span<const TopicPartitionOffset> offsets) override;
   absl::Status DeleteGroup(std::string_view group) override;
-  absl::Status RunMaintenance() override;
-  absl::Status HoldRecords() override;
+  absl::Status RunMaintenance(absl::Duration budget) override;
+  absl::Status HoldRecords(const HoldOptions& options) override;
   absl::Status Backup() override;
   std::string cluster_id() override;
   absl::Status Reopen() override;

@@ -7,6 +7,7 @@
 
 #include "backup/replica_state.h"
 #include "base/error.h"
+#include "engine/offsets/reservation_expiry.h"
 #include "engine/replicas/replica_applier.h"
 #include "fmt/format.h"
 
@@ -242,6 +243,7 @@ void ReplicaFollower::ChangeRole() {
   }
   Settle();  // so that a backup succeeds once AwaitLeadership has returned
   state_.engine->applier().SetFollows(begins_to_follow);
+  if (!begins_to_follow) internal::ExpireReservationsLater(state_.engine);
   MutexLock lock(&state_.mutex);
   follows_ = begins_to_follow;
   state_.takes_changes = !begins_to_follow && state_.protocol->leads();

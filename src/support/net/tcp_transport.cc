@@ -72,6 +72,11 @@ class TcpEndpoint {
     return served;
   }
 
+  void StopServing(const std::string& address) {
+    const absl::StatusOr<net::Address> parsed = net::ParseAddress(address);
+    if (parsed.ok()) loop_.Do([&] { servers_.erase(parsed->ToString()); });
+  }
+
   void Call(const std::string& address, std::string request, Answer response) {
     const absl::StatusOr<net::Address> parsed = net::ParseAddress(address);
     absl::Status status = parsed.status();
@@ -142,6 +147,10 @@ class TcpTransport final : public Transport {
   absl::Status Serve(const std::string& address, Handler handler) override {
     if (fork_guard_.Forked()) return internal::ForkedError("the transport");
     return endpoint_->Serve(address, std::move(handler));
+  }
+
+  void StopServing(const std::string& address) override {
+    if (!fork_guard_.Forked()) endpoint_->StopServing(address);
   }
 
   absl::Status CheckReachable(const std::string& address) override {

@@ -9,7 +9,7 @@ DOCS = Path(__file__).resolve().parents[3] / "docs"
 INDEX = DOCS / "README.md"
 
 # The sections of the index. They allow 72,000 words in total; generated pages have no limit.
-PARTS = {"Start": 5_100, "Guides": 19_000, "Reference": 34_900, "Internals": 13_000}
+PARTS = {"Start": 5_100, "Guides": 18_500, "Reference": 35_400, "Internals": 13_000}
 
 # The pages that a reader needs to ship each purpose, in either language.
 COMMON = ["../README", "install"]

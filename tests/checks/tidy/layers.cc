@@ -36,7 +36,7 @@ constexpr Layer kLayers[] = {
     {"supervisor", ""},
     {"multiprocess/protocol", "io format partition group engine"},
     {"multiprocess/guest", "io format partition group engine multiprocess/protocol"},
-    {"multiprocess/owner", "io format journal partition engine client multiprocess/protocol"},
+    {"multiprocess/owner", "io format journal partition group engine client multiprocess/protocol"},
     {"multiprocess",
      "io format engine client multiprocess/protocol multiprocess/guest multiprocess/owner"},
     // support/
@@ -57,6 +57,9 @@ constexpr Layer kLayers[] = {
     // services/
     {"coordination", "curl"},
     {"replication", "io format segment partition backup engine client"},
+    {"remote/protocol", "format group engine client multiprocess/protocol"},
+    {"remote/client", "io partition engine client remote/protocol"},
+    {"remote/server", "io format group engine client multiprocess/owner remote/protocol"},
     {"continuous_backup", "io format segment partition catalog group inspect backup"},
     {"continuous_backup/encryption", "io continuous_backup"},
     {"kafka_client", "io format segment partition catalog group engine client connect"},

@@ -48,7 +48,7 @@ void AddKept(OpenStore& open) {
 }
 
 TEST_CASE("after a restore, lost positions are errors, and each copy has its own new ones",
-          "[not-leader][rule:R17]") {
+          "[not-leader][rule:R17][not-remote]") {
   const TempDir root;
   OpenStore open({.directory = root / "log"});
   AddKept(open);
@@ -64,7 +64,7 @@ TEST_CASE("after a restore, lost positions are errors, and each copy has its own
   CHECK(heads[0] != heads[1]);
 }
 
-TEST_CASE("the positions that restores have skipped are not lag", "[not-leader]") {
+TEST_CASE("the positions that restores have skipped are not lag", "[not-leader][not-remote]") {
   const TempDir root;
   for (int i = 0; i < 3; ++i) {
     OpenStore open({.directory = root / std::to_string(i)});
@@ -88,7 +88,8 @@ TEST_CASE("the positions that restores have skipped are not lag", "[not-leader]"
   }
 }
 
-TEST_CASE("a restored store can be consumed, backed up and restored again", "[not-leader]") {
+TEST_CASE("a restored store can be consumed, backed up and restored again",
+          "[not-leader][not-remote]") {
   const TempDir root;
   Texts expected;
   for (int i = 0; i < 4; ++i) {

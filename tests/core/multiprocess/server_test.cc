@@ -292,7 +292,7 @@ TEST_CASE("a job wakes one idle worker, and more while none of them takes it", "
   int woken = 0;
   for (int i = 0; i < 10; ++i) {
     workers.emplace_back(&jobs, options,
-                         Must(internal::ShareConsumerState::Create(engine, options)),
+                         Must(internal::LocalShareConsumer::Create(engine, options)),
                          [&woken] { ++woken; });
   }
   jobs.Dispatch(absl::ZeroDuration());

@@ -4,6 +4,7 @@
 //   tiny     rolls a segment at every write, makes a checkpoint every 10 ms, and caches nothing
 //   guest    a guest of a hidden owner in the same process
 //   leader   the leader of a replicated log
+//   remote   a client of a hidden server in the same process
 //   disk     a log in a temporary directory instead of a memory log
 //
 // A log whose options rule out the permutation is opened as usual. tests/README.md explains how to
@@ -21,8 +22,10 @@
 #include "base/assert.h"
 #include "client/handle_access.h"
 #include "engine/test_overrides.h"
+#include "eventlog/remote.h"
 #include "eventlog/replica.h"
 #include "eventlog/status_macros.h"
+#include "support/direct_network.h"
 #include "support/memory_directory.h"
 #include "support/temp_dir.h"
 
@@ -33,6 +36,8 @@ namespace {
 struct Companions {
   std::unique_ptr<TempDir> directory;
   Log owner;
+  std::unique_ptr<DirectNetwork> network;
+  LogServer server;
 };
 
 class PermutedLogs {
@@ -40,19 +45,21 @@ class PermutedLogs {
   Log Add(Log log, Companions companions) {
     const std::lock_guard lock(mutex_);
     ++count_;
-    companions_[internal::HandleAccess::State(log).get()] = std::move(companions);
+    const void* const engine = internal::HandleAccess::State(log).get();
+    companions_[engine != nullptr ? engine : internal::HandleAccess::Cluster(log).get()] =
+        std::move(companions);
     return log;
   }
-  void Remove(const internal::Engine* engine) {
+  void Remove(const void* log) {
     std::unique_lock lock(mutex_);
-    const auto companions = companions_.extract(engine);
+    const auto companions = companions_.extract(log);
     lock.unlock();  // closing the owner calls this again
   }
   int count() const { return count_.load(); }
 
  private:
   std::mutex mutex_;
-  std::map<const internal::Engine*, Companions> companions_;
+  std::map<const void*, Companions> companions_;
   std::atomic<int> count_ = 0;
 };
 
@@ -106,6 +113,21 @@ absl::StatusOr<Log> OpenGuest(LogOptions options) {
   return Permuted().Add(std::move(guest), std::move(companions));
 }
 
+absl::StatusOr<Log> OpenRemotely(LogOptions options) {
+  const bool is_manual = options.clock != nullptr && options.clock->IsManual();
+  if (is_manual || options.file_system != nullptr || !options.background_thread.value_or(true)) {
+    return Log::Open(std::move(options));
+  }
+  Companions companions;
+  companions.network = std::make_unique<DirectNetwork>();
+  Transport* const network = companions.network.get();
+  EVENTLOG_ASSIGN_OR_RETURN(companions.owner, Log::Open(std::move(options)));
+  EVENTLOG_ASSIGN_OR_RETURN(companions.server,
+                            LogServer::Start(companions.owner, {network, "log"}));
+  EVENTLOG_ASSIGN_OR_RETURN(Log client, OpenRemote({network, {"log"}}));
+  return Permuted().Add(std::move(client), std::move(companions));
+}
+
 class NoNetwork final : public Transport {
  public:
   absl::Status Serve(const std::string& /*address*/, Handler /*handler*/) override {
@@ -137,14 +159,14 @@ bool InstallPermutation() {
   if (variable == nullptr) return false;
   const std::string_view name = variable;
   if (const auto memory = MemoryDirectory()) setenv("TMPDIR", memory->c_str(), /*overwrite=*/0);
-  internal::test_overrides = {
-      .open = name == "tiny"     ? OpenTiny
-              : name == "guest"  ? OpenGuest
-              : name == "leader" ? OpenLeader
-              : name == "disk"   ? OpenOnDisk
-                                 : nullptr,
-      .after_close = [](const internal::Engine* engine) { Permuted().Remove(engine); },
-      .segment_bytes = name == "tiny" ? 1 : 0};
+  internal::test_overrides = {.open = name == "tiny"     ? OpenTiny
+                                      : name == "guest"  ? OpenGuest
+                                      : name == "leader" ? OpenLeader
+                                      : name == "remote" ? OpenRemotely
+                                      : name == "disk"   ? OpenOnDisk
+                                                         : nullptr,
+                              .after_close = [](const void* log) { Permuted().Remove(log); },
+                              .segment_bytes = name == "tiny" ? 1 : 0};
   EVENTLOG_ASSERT(internal::test_overrides.open != nullptr);
   atexit([] { printf("permuted %d logs\n", Permuted().count()); });
   return true;

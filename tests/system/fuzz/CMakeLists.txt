@@ -21,6 +21,7 @@ set(targets
   offset_index.cc
   public_api.cc
   record.cc
+  remote_message.cc
   replica_message.cc
   segment.cc
   serde.cc
@@ -28,8 +29,8 @@ set(targets
   shared_message.cc
   time_index.cc)
 set(shared allocations.cc index.cc log_model.cc log_session.cc log_session_readers.cc target.cc)
-set(corpus backup_seeds.cc corpus.cc seeds.cc shared_seeds.cc)
-set(components eventlog_continuous_backup eventlog_event_store)
+set(corpus backup_seeds.cc corpus.cc remote_seeds.cc seeds.cc shared_seeds.cc)
+set(components eventlog_continuous_backup eventlog_event_store eventlog_remote)
 if(EVENTLOG_BUILD_KAFKA)
   find_package(nlohmann_json REQUIRED)
   list(APPEND targets avro_schema.cc http_request.cc json_schema.cc json_syntax.cc kafka_batch.cc

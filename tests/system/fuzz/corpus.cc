@@ -36,6 +36,7 @@ void AddFiles(const fs::path& directory, Corpus* corpus) {
 std::map<std::string, Corpus> Corpora() {
   std::map<std::string, Corpus> corpora = Seeds();
   AddSharedSeeds(&corpora);
+  AddRemoteSeeds(&corpora);
   AddBackupSeeds(&corpora);
 #ifdef EVENTLOG_FUZZ_KAFKA
   AddKafkaSeeds(&corpora);

@@ -12,7 +12,8 @@ using Corpus = std::map<std::string, std::string>;
 // Returns the seeds that the project's own encoders generate, by target.
 std::map<std::string, Corpus> Seeds();
 
-// Adds seeds for the messages of a shared log.
+// These add seeds for the messages of a remote log and of a shared log.
+void AddRemoteSeeds(std::map<std::string, Corpus>* corpora);
 void AddSharedSeeds(std::map<std::string, Corpus>* corpora);
 // Adds seeds for the objects of a continuous backup.
 void AddBackupSeeds(std::map<std::string, Corpus>* corpora);

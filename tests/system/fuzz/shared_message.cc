@@ -54,7 +54,7 @@ class FuzzedOwner {
     guest.Take(std::move(report));
     jobs.Dispatch(absl::ZeroDuration());
     guest.TakeNotification();
-    internal::ShareConsumerState* const worker = guest.FindWorker(1);
+    internal::LocalShareConsumer* const worker = guest.FindWorker(1);
     if (worker == nullptr) return;
     ConsumerRecords records;
     const absl::Status polled = worker->PollOnce(&records, internal::DeadLetters::kWrite);

@@ -8,5 +8,5 @@ eventlog_test(scenario
   polling_test.cc producer_test.cc queues_test.cc read_only_test.cc readiness_test.cc
   retention_test.cc storage_errors_test.cc thinning_test.cc writer_restart_test.cc)
 target_link_libraries(scenario_tests PRIVATE eventlog_lab)
-eventlog_permute(scenario tiny guest leader
+eventlog_permute(scenario tiny guest leader remote
   SPLIT compaction_test consumer_test grown_topics_test job_queue_test polling_test)

@@ -219,7 +219,7 @@ TEST_CASE("AlterOffsets changes nothing if any offset is invalid", "[scenario]")
   CHECK(log.ListGroups()->empty());
 }
 
-TEST_CASE("internal topics can be consumed but not modified", "[scenario]") {
+TEST_CASE("internal topics can be consumed but not modified", "[scenario][not-remote]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const std::string own = "__consumer_offsets";

@@ -93,7 +93,7 @@ TEST_CASE("records acknowledged to concurrent appenders survive power loss", "[s
   }
 }
 
-TEST_CASE("acknowledged records survive a process exit without Close", "[scenario]") {
+TEST_CASE("acknowledged records survive a process exit without Close", "[scenario][not-remote]") {
   Place place(World::kDirectory);
   const Durability durability = GENERATE(Durability::kProcess, Durability::kDisk);
   const auto append = [&] {

@@ -123,7 +123,7 @@ struct CountingClock final : Clock {
   int64_t reads = 0;
 };
 
-TEST_CASE("Poll spins for the configured time and then sleeps", "[scenario]") {
+TEST_CASE("Poll spins for the configured time and then sleeps", "[scenario][not-remote]") {
   Place place(AnyWorld());
   CountingClock clock;
   LogOptions options = place.options();

@@ -546,7 +546,7 @@ TEST_CASE("deleting a topic fails its pending sends with kUnknownTopic", "[scena
 }
 
 TEST_CASE("Log::Close completes the pending sends of all producers",
-          "[scenario][promise:callback-once]") {
+          "[scenario][not-remote][promise:callback-once]") {
   Place place(AnyWorld());
   LogOptions options = place.options();
   options.background_thread = GENERATE(true, false);

@@ -264,7 +264,7 @@ TEST_CASE("a read-only log reports kDirectoryNotFound when the log is deleted", 
 }
 
 TEST_CASE("in a read-only log, corruption fails reads of that partition only, until a repair",
-          "[scenario][not-leader]") {
+          "[scenario][not-leader][not-remote]") {
   Place place(World::kDirectory);
   {
     Log log = OpenLog(place.options());

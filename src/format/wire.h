@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/cord.h"
 #include "absl/time/time.h"
 #include "base/bytes.h"
@@ -22,7 +24,7 @@
 #include "eventlog/record.h"
 #include "format/record.h"
 
-namespace eventlog::inline v1::internal::multiprocess {
+namespace eventlog::inline v1::internal {
 
 template <typename T>
 concept WireNumber = std::is_integral_v<T> || std::is_enum_v<T>;
@@ -32,6 +34,49 @@ concept WireNumber = std::is_integral_v<T> || std::is_enum_v<T>;
 struct Wire {};
 template <typename T>
 concept WireStruct = requires(T& value) { FieldsOf(Wire(), value); };
+
+// Returns references to all members of an aggregate. It fails to compile once a member is added,
+// which would otherwise silently not be sent.
+template <int kCount, typename T>
+auto AllFields(T& value) {
+  if constexpr (kCount == 1) {
+    auto& [a] = value;
+    return std::tie(a);
+  } else if constexpr (kCount == 2) {
+    auto& [a, b] = value;
+    return std::tie(a, b);
+  } else if constexpr (kCount == 3) {
+    auto& [a, b, c] = value;
+    return std::tie(a, b, c);
+  } else if constexpr (kCount == 4) {
+    auto& [a, b, c, d] = value;
+    return std::tie(a, b, c, d);
+  } else if constexpr (kCount == 5) {
+    auto& [a, b, c, d, e] = value;
+    return std::tie(a, b, c, d, e);
+  } else if constexpr (kCount == 6) {
+    auto& [a, b, c, d, e, f] = value;
+    return std::tie(a, b, c, d, e, f);
+  } else if constexpr (kCount == 7) {
+    auto& [a, b, c, d, e, f, g] = value;
+    return std::tie(a, b, c, d, e, f, g);
+  } else if constexpr (kCount == 8) {
+    auto& [a, b, c, d, e, f, g, h] = value;
+    return std::tie(a, b, c, d, e, f, g, h);
+  } else if constexpr (kCount == 9) {
+    auto& [a, b, c, d, e, f, g, h, i] = value;
+    return std::tie(a, b, c, d, e, f, g, h, i);
+  } else if constexpr (kCount == 10) {
+    auto& [a, b, c, d, e, f, g, h, i, j] = value;
+    return std::tie(a, b, c, d, e, f, g, h, i, j);
+  } else if constexpr (kCount == 11) {
+    auto& [a, b, c, d, e, f, g, h, i, j, k] = value;
+    return std::tie(a, b, c, d, e, f, g, h, i, j, k);
+  } else {
+    auto& [a, b, c, d, e, f, g, h, i, j, k, l] = value;
+    return std::tie(a, b, c, d, e, f, g, h, i, j, k, l);
+  }
+}
 
 using StatusPayloads = std::vector<std::pair<std::string, std::string>>;
 
@@ -68,8 +113,27 @@ class WireWriter {
     Put(value.index());
     std::visit([this](const auto& kind) { this->Put(kind); }, value);
   }
-  void Put(const std::pair<std::string, std::string>& pair) { PutAll(pair.first, pair.second); }
+  template <typename Key, typename Value>
+  void Put(const std::map<Key, Value>& map) {
+    Put(map.size());
+    for (const auto& entry : map) Put(entry);
+  }
+  template <typename First, typename Second>
+  void Put(const std::pair<First, Second>& pair) {
+    PutAll(pair.first, pair.second);
+  }
+  template <typename T>
+  void Put(const absl::StatusOr<T>& result) {
+    Put(result.status());
+    if (result.ok()) Put(*result);
+  }
   void Put(const std::string& text) { Put(BytesView(text)); }
+  void Put(std::string_view text) { Put(BytesView(text)); }
+  void Put(const Header& header) { PutAll(header.key, header.value); }
+  void Put(const Headers& headers) {
+    Put(headers.view().size());
+    for (const Header& header : headers.view()) Put(header);
+  }
   void Put(BytesView bytes) {
     Put(bytes.is_null() ? -1 : std::ssize(bytes.view()));
     to_->append(bytes.view());
@@ -106,6 +170,7 @@ class WireReader {
  public:
   explicit WireReader(std::string_view bytes) : from_(bytes) {}
 
+  bool ok() const { return from_.ok(); }
   bool has_read_all() const { return from_.ok() && from_.remaining() == 0; }
 
   template <typename... Fields>
@@ -138,8 +203,28 @@ class WireReader {
     uint64_t kind = 0;
     ((kind++ == index ? Get(value.template emplace<Kinds>(Kinds())) : void()), ...);
   }
-  void Get(std::pair<std::string, std::string>& pair) { GetAll(pair.first, pair.second); }
-  void Get(std::string& text) { text = from_.ReadBytes(Read<uint64_t>()); }
+  template <typename Key, typename Value>
+  void Get(std::map<Key, Value>& map) {
+    for (auto& entry : Read<std::vector<std::pair<Key, Value>>>()) map.insert(std::move(entry));
+  }
+  template <typename First, typename Second>
+  void Get(std::pair<First, Second>& pair) {
+    GetAll(pair.first, pair.second);
+  }
+  template <typename T>
+  void Get(absl::StatusOr<T>& result) {
+    if (auto status = Read<absl::Status>(); !status.ok()) {
+      result = std::move(status);
+    } else {
+      result = Read<T>();
+    }
+  }
+  void Get(std::string& text) { text = Read<std::string_view>(); }
+  void Get(std::string_view& text) { text = from_.ReadBytes(Read<uint64_t>()); }
+  void Get(Header& header) { GetAll(header.key, header.value); }
+  void Get(Headers& headers) {
+    for (const Header& header : Read<std::vector<Header>>()) headers.Add(header.key, header.value);
+  }
   void Get(BytesView& bytes) {
     const auto size = Read<int64_t>();
     if (size == -1) return;
@@ -189,4 +274,4 @@ class WireReader {
   ByteReader from_;
 };
 
-}  // namespace eventlog::inline v1::internal::multiprocess
+}  // namespace eventlog::inline v1::internal

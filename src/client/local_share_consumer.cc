@@ -1,5 +1,5 @@
 // Share consumer options, partitions and acknowledgements.
-#include "client/share_consumer_state.h"
+#include "client/local_share_consumer.h"
 
 #include <algorithm>
 #include <string>
@@ -12,7 +12,6 @@
 #include "engine/local_mutations.h"
 #include "engine/topics/topic_state.h"
 #include "eventlog/dead_letter.h"
-#include "format/records_access.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -47,7 +46,7 @@ absl::Status CheckShareOptions(const ShareConsumerOptions& options) {
 
 }  // namespace
 
-ShareHold::~ShareHold() {
+LocalShareHold::~LocalShareHold() {
   // In a forked child, do nothing: a thread of the parent may have held the queue's lock at the
   // fork.
   if (consumer_->engine()->fork_guard().Forked()) return;
@@ -69,18 +68,13 @@ ShareHold::~ShareHold() {
   if (any) queue_->isolation->NoteRelease();
 }
 
-const ShareHold* ShareHold::Of(const RecordView& record) {
-  const BatchSource* const source = RecordsAccess::Source(record);
-  return source == nullptr ? nullptr : source->hold;
-}
-
-int32_t ShareHold::DeliveriesOf(int64_t offset) const {
+int32_t LocalShareHold::DeliveriesOf(int64_t offset) const {
   const auto found = std::find_if(records_.begin(), records_.end(),
                                   [offset](const ShareRange& one) { return one.begin == offset; });
   return found == records_.end() ? 0 : found->deliveries;
 }
 
-ShareConsumerState::ShareConsumerState(std::shared_ptr<Engine> engine, ShareConsumerOptions options,
+LocalShareConsumer::LocalShareConsumer(std::shared_ptr<Engine> engine, ShareConsumerOptions options,
                                        WorkerProcess* guest)
     : engine_(std::move(engine)),
       options_(WithDefaults(std::move(options))),
@@ -89,12 +83,12 @@ ShareConsumerState::ShareConsumerState(std::shared_ptr<Engine> engine, ShareCons
       subscription_(options_.topics),
       sources_(std::make_shared<const Sources>()) {}
 
-ShareConsumerState::~ShareConsumerState() { Dispose(); }
+LocalShareConsumer::~LocalShareConsumer() { Dispose(); }
 
-absl::StatusOr<std::shared_ptr<ShareConsumerState>> ShareConsumerState::Create(
+absl::StatusOr<std::shared_ptr<LocalShareConsumer>> LocalShareConsumer::Create(
     std::shared_ptr<Engine> engine, ShareConsumerOptions options, WorkerProcess* guest) {
-  std::shared_ptr<ShareConsumerState> state(
-      new ShareConsumerState(std::move(engine), std::move(options), guest));
+  std::shared_ptr<LocalShareConsumer> state(
+      new LocalShareConsumer(std::move(engine), std::move(options), guest));
   EVENTLOG_RETURN_IF_ERROR(CheckShareOptions(state->options_));
   const auto dead_letters = state->engine_->topics().Find(state->options_.dead_letter_topic);
   if (dead_letters.ok() && (*dead_letters)->config().cleanup_policy != CleanupPolicy::kDelete) {
@@ -106,7 +100,7 @@ absl::StatusOr<std::shared_ptr<ShareConsumerState>> ShareConsumerState::Create(
   return state;
 }
 
-absl::Status ShareConsumerState::Subscribe() {
+absl::Status LocalShareConsumer::Subscribe() {
   for (const std::string& name : subscription_.names()) {
     EVENTLOG_RETURN_IF_ERROR(CheckNotReserved(name));
     EVENTLOG_ASSIGN_OR_RETURN(named_.emplace_back(), engine_->topics().Find(name));
@@ -121,13 +115,13 @@ absl::Status ShareConsumerState::Subscribe() {
   return absl::OkStatus();
 }
 
-void ShareConsumerState::HoldJobs() {
+void LocalShareConsumer::HoldJobs() {
   const HoldOptions hold = {options_.group, options_.topics, options_.dead_letter_topic,
                             /*adds=*/true};
   holds_jobs_.store(HoldRecords(engine_.get(), hold).ok(), std::memory_order_relaxed);
 }
 
-bool ShareConsumerState::FindMatching() {
+bool LocalShareConsumer::FindMatching() {
   if (!subscription_.has_patterns()) return true;
   const int64_t changes = engine_->topics().changes();
   if (std::exchange(seen_topic_changes_, changes) == changes) return true;
@@ -137,7 +131,7 @@ bool ShareConsumerState::FindMatching() {
   return matching_ == before;
 }
 
-std::shared_ptr<const ShareConsumerState::Sources> ShareConsumerState::FollowTopics() {
+std::shared_ptr<const LocalShareConsumer::Sources> LocalShareConsumer::FollowTopics() {
   MutexLock lock(&sources_mutex_);
   const bool is_same = FindMatching();
   std::size_t partitions = 0;
@@ -167,13 +161,13 @@ std::shared_ptr<const ShareConsumerState::Sources> ShareConsumerState::FollowTop
   return sources_;
 }
 
-void ShareConsumerState::Close() {
+void LocalShareConsumer::Close() {
   if (engine_->fork_guard().Forked()) return;
   if (!closed_.exchange(true)) process_->CancelDrain();
   waiters_.Notify();
 }
 
-void ShareConsumerState::Dispose() {
+void LocalShareConsumer::Dispose() {
   if (engine_->fork_guard().Forked()) return AbandonReadiness();
   Close();
   {
@@ -189,34 +183,39 @@ void ShareConsumerState::Dispose() {
   if (std::exchange(joined_, false)) engine_->shares()->Leave(options_.group);
 }
 
+bool LocalShareConsumer::IsInCall() const { return CallMark::IsInside(engine_.get()); }
+
 // --- acknowledgements
 
-HeldRecord ShareConsumerState::HeldBy(const RecordView& record) const {
-  const ShareHold* const hold = ShareHold::Of(record);
-  return hold == nullptr || hold->consumer() != this ? HeldRecord() : hold->At(record.offset());
-}
-
-absl::Status ShareConsumerState::Accept(const RecordView& record) {
-  return engine_->Mutate([&](auto& mutations) { return mutations.Accept(HeldBy(record)); });
-}
-
-absl::Status ShareConsumerState::Release(const RecordView& record, absl::Duration delay) {
+template <typename Change>
+absl::Status LocalShareConsumer::Acknowledge(const RecordView& record, Change change) {
+  const Call call(engine_.get());
+  EVENTLOG_RETURN_IF_ERROR(call.status());
   return engine_->Mutate(
-      [&](auto& mutations) { return mutations.Release(HeldBy(record), retries_, delay); });
+      [&](auto& mutations) { return change(mutations, ShareHold::HeldBy(this, record)); });
 }
 
-absl::Status ShareConsumerState::GiveBack(const RecordView& record, absl::Duration delay) {
-  return engine_->Mutate(
-      [&](auto& mutations) { return mutations.GiveBack(HeldBy(record), delay); });
+absl::Status LocalShareConsumer::Accept(const RecordView& record) {
+  return Acknowledge(record, [](auto& log, const HeldRecord& job) { return log.Accept(job); });
 }
 
-absl::Status ShareConsumerState::Exempt(const RecordView& record) {
-  return engine_->Mutate([&](auto& mutations) { return mutations.Exempt(HeldBy(record)); });
+absl::Status LocalShareConsumer::Release(const RecordView& record, absl::Duration delay) {
+  return Acknowledge(
+      record, [&](auto& log, const HeldRecord& job) { return log.Release(job, retries_, delay); });
 }
 
-absl::Status ShareConsumerState::Reject(const RecordView& record, const Rejection& why) {
-  return engine_->Mutate([&](auto& mutations) {
-    return mutations.Reject(HeldBy(record), record, options_.dead_letter_topic, why);
+absl::Status LocalShareConsumer::GiveBack(const RecordView& record, absl::Duration delay) {
+  return Acknowledge(record,
+                     [&](auto& log, const HeldRecord& job) { return log.GiveBack(job, delay); });
+}
+
+absl::Status LocalShareConsumer::Exempt(const RecordView& record) {
+  return Acknowledge(record, [](auto& log, const HeldRecord& job) { return log.Exempt(job); });
+}
+
+absl::Status LocalShareConsumer::Reject(const RecordView& record, const Rejection& why) {
+  return Acknowledge(record, [&](auto& log, const HeldRecord& job) {
+    return log.Reject(job, record, options_.dead_letter_topic, why);
   });
 }
 
