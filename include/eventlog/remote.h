@@ -30,9 +30,6 @@ struct LogServerOptions {
 // Serves a log to the clients of OpenRemote, while this process is its owner or its leader. At
 // other times it stands by, so every process of a shared log and every replica can start one.
 // Thread-safe. The destructor closes it.
-//
-//     EVENTLOG_ASSIGN_OR_RETURN(auto server, eventlog::LogServer::Start(
-//         log, {.transport = network.get(), .address = "0.0.0.0:7100"}));
 class LogServer {
  public:
   // InvalidArgument (kInvalidOption); FailedPrecondition (kClosed, kForked); AlreadyExists: this

@@ -76,7 +76,8 @@ if(EVENTLOG_BUILD_KAFKA)
     console_command.cc peer_transport.cc replica_change_command.cc serve_command.cc
     served_replica.cc)
   target_link_libraries(eventlog_tool PRIVATE
-    eventlog::kafka eventlog::connect eventlog_net eventlog_remote eventlog_replication_tcp ${pipeline}
+    eventlog::kafka eventlog::connect eventlog_net eventlog_remote eventlog_replication_tcp
+    ${pipeline}
     ${coordinators})
   target_compile_definitions(eventlog_tool PRIVATE EVENTLOG_HAS_KAFKA)
 endif()

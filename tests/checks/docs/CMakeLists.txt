@@ -16,7 +16,7 @@ if(EVENTLOG_BUILD_KAFKA AND TARGET eventlog_sqlite AND TARGET eventlog_http_sink
   target_link_libraries(docs_tests PRIVATE
     eventlog_replication eventlog::kafka eventlog_http_sinks eventlog_kafka_client eventlog_mysql
     eventlog_continuous_backup eventlog_event_store eventlog_postgres eventlog_sqlite
-    eventlog_streams ${EVENTLOG_SQLITE3})
+    eventlog_remote eventlog_streams ${EVENTLOG_SQLITE3})
 endif()
 
 add_test(NAME "docs: the pages in docs/reference are up to date"

@@ -24,6 +24,7 @@
 #include "eventlog/mysql_source.h"
 #include "eventlog/postgres_outbox.h"
 #include "eventlog/projection.h"
+#include "eventlog/remote.h"
 #include "eventlog/replica.h"
 #include "eventlog/s3_sink.h"
 #include "eventlog/sqlite_outbox.h"
@@ -37,6 +38,7 @@
 #include "fmt/format.h"
 #include "kafka_client/mirror_task.h"
 #include "support/catch.h"
+#include "support/direct_network.h"
 #include "support/paths.h"
 #include "support/temp_dir.h"
 
@@ -115,6 +117,15 @@ absl::Status Use(ReplicaOptions options) {
                         .tuning = {.journal_bytes = 2 * kMiB}},
                        std::move(options))
       .status();
+}
+absl::Status Use(RemoteOptions options) {
+  test::DirectNetwork network;
+  const Log log = NewLog();
+  EVENTLOG_ASSIGN_OR_RETURN(const LogServer server, LogServer::Start(log, {&network, "a"}));
+  options.transport = &network;
+  options.addresses = {"a"};
+  const absl::Status opened = OpenRemote(options).status();
+  return absl::IsDeadlineExceeded(opened) ? absl::OkStatus() : opened;  // a short timeout is valid
 }
 absl::Status Use(const KafkaServerOptions& options) {
   Log log = NewLog();
@@ -329,6 +340,7 @@ std::vector<NumericOption> NumericOptions() {
                         &ReplicaOptions::replica_lag_time_max),
       MakeNumericOption("ReplicaOptions::copy_bytes_per_second",
                         &ReplicaOptions::copy_bytes_per_second),
+      MakeNumericOption("RemoteOptions::session_timeout", &RemoteOptions::session_timeout),
       MakeNumericOption("KafkaServerOptions::num_partitions", &KafkaServerOptions::num_partitions),
       MakeNumericOption("KafkaServerOptions::max_memory_bytes",
                         &KafkaServerOptions::max_memory_bytes),

@@ -336,7 +336,8 @@ void AddReplicas(SeedMaker* seeds) {
   const auto without_hash = [](const std::string& message) {
     return message.substr(0, message.size() - sizeof(uint64_t));
   };
-  internal::PullResponse answer = {2, {2, 1}, {2, 2}, {{{2, 3}, internal::EntryBody("change")}, {{2, 4}}}};
+  internal::PullResponse answer = {
+      2, {2, 1}, {2, 2}, {{{2, 3}, internal::EntryBody("change")}, {{2, 4}}}};
   seeds->Of("replica_message")
       .Add("leadership", without_hash(Encode(internal::Leadership{0, 7, 11, {3, 11}})))
       .Add("pull", without_hash(Encode(internal::Pull{2, {2, 2}, {2, 1}, {{2, 2}}})))

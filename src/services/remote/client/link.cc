@@ -23,14 +23,14 @@ absl::StatusOr<std::shared_ptr<Link>> Link::Open(const RemoteOptions& options) {
   if (!options.password_file.empty()) {
     EVENTLOG_ASSIGN_OR_RETURN(password, internal::ReadSecret(options.password_file));
   }
-  const std::shared_ptr<Link> link(new Link(options, std::move(password)), [](Link* unused) {
+  const std::shared_ptr<Link> made(new Link(options, std::move(password)), [](Link* unused) {
     if (unused->is_forked() || internal::CallMark::IsInside(&internal::CallMark::kCluster)) return;
     unused->Close(absl::InfiniteDuration()).IgnoreError();
     delete unused;
   });
-  EVENTLOG_RETURN_IF_ERROR(link->keeper_.Start());
-  EVENTLOG_RETURN_IF_ERROR(link->state_.slots.AwaitSession(options.session_timeout));
-  return link;
+  EVENTLOG_RETURN_IF_ERROR(made->keeper_.Start());
+  EVENTLOG_RETURN_IF_ERROR(made->state_.slots.AwaitSession(options.session_timeout));
+  return made;
 }
 
 absl::Status Link::Check() {
