@@ -10,6 +10,7 @@
 #include "kafka/protocol/group_messages.h"
 #include "support/catch.h"
 #include "support/eventually.h"
+#include "support/must.h"
 
 namespace eventlog::kafka {
 namespace {

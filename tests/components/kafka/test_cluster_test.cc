@@ -19,6 +19,7 @@
 #include "kafka/protocol/cluster_messages.h"
 #include "kafka/protocol/group_messages.h"
 #include "support/catch.h"
+#include "support/must.h"
 
 namespace eventlog::kafka {
 namespace {

@@ -155,7 +155,7 @@ void Acls::Declare(std::vector<Acl> acls) {
   Create(declared_);
 }
 
-void Acls::Reset() {
+void Acls::Reset() EVENTLOG_LOCKS(change_mutex_) EVENTLOG_LOCKS(mutex_) {
   DeleteAll();
   Create(declared_);
 }

@@ -10,8 +10,10 @@ namespace eventlog::inline v1::remote {
 
 using internal::MutexLock;
 
-absl::Status Slots::Await(absl::Duration patience, absl::FunctionRef<bool()> has_session,
-                          bool needs_slot) {
+absl::Status Slots::Await(absl::Duration patience, const ClientSession* unless, bool needs_slot) {
+  const auto has_session = [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return session_ != nullptr && session_.get() != unless;
+  };
   absl::Duration deadline = absl::InfiniteDuration();
   for (bool is_interrupted = false; !has_session() || (needs_slot && busy_.all());) {
     if (!refusal_.ok()) return internal::OwnCopy(refusal_);
@@ -31,10 +33,7 @@ absl::Status Slots::Await(absl::Duration patience, absl::FunctionRef<bool()> has
 
 absl::StatusOr<Slots::Ticket> Slots::Acquire(absl::Duration patience, const ClientSession* unless) {
   MutexLock lock(&mutex_);
-  const auto& session = session_;
-  EVENTLOG_RETURN_IF_ERROR(Await(
-      patience, [&] { return session != nullptr && session.get() != unless; },
-      /*needs_slot=*/true));
+  EVENTLOG_RETURN_IF_ERROR(Await(patience, unless, /*needs_slot=*/true));
   std::size_t slot = 0;
   while (busy_[slot]) ++slot;
   busy_.set(slot);
@@ -43,8 +42,7 @@ absl::StatusOr<Slots::Ticket> Slots::Acquire(absl::Duration patience, const Clie
 
 absl::Status Slots::AwaitSession(absl::Duration patience) {
   MutexLock lock(&mutex_);
-  const auto& session = session_;
-  return Await(patience, [&] { return session != nullptr; }, /*needs_slot=*/false);
+  return Await(patience, nullptr, /*needs_slot=*/false);
 }
 
 void Slots::Release(const Ticket& ticket) {

@@ -33,8 +33,8 @@ class Slots {
   bool AwaitIdle(absl::Duration timeout);
 
  private:
-  absl::Status Await(absl::Duration patience, absl::FunctionRef<bool()> has_session,
-                     bool needs_slot) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Status Await(absl::Duration patience, const ClientSession* unless, bool needs_slot)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   internal::Mutex mutex_;
   internal::CondVar changed_;

@@ -257,7 +257,7 @@ struct CallTraits<kCall, Returned (*)(ServedSession&, Parameters...)> {
 template <auto kCall>
 using ResultOf = typename CallTraits<kCall>::Result;
 
-inline const absl::Status& StatusOf(const absl::Status& result) { return result; }
+inline absl::Status StatusOf(const absl::Status& result) { return result; }
 template <typename T>
 const absl::Status& StatusOf(const absl::StatusOr<T>& result) {
   return result.status();

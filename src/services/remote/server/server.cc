@@ -90,7 +90,7 @@ class Server {
     if (term != kNoTerm) EVENTLOG_RETURN_IF_ERROR(TakeMark());
     if (listens && !is_listening_) {
       EVENTLOG_RETURN_IF_ERROR(transport_->Serve(
-          address_, [table = table_](std::string request, Transport::Answer answer) {
+          address_, [table = table_](const std::string& request, Transport::Answer answer) {
             table->Handle(request, std::move(answer));
           }));
       is_listening_ = true;

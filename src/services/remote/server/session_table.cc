@@ -34,7 +34,7 @@ void SessionTable::Handle(std::string_view request, Transport::Answer answer) {
   MutexLock lock(&mutex_);
   if (const auto* const piece = std::get_if<Piece>(&decoded)) return On(*piece, std::move(answer));
   if (const auto* const watch = std::get_if<Watch>(&decoded)) return On(*watch, std::move(answer));
-  if (const auto* const open = std::get_if<Open>(&decoded)) return On(*open, std::move(answer));
+  if (const auto* const open = std::get_if<Open>(&decoded)) return On(*open, answer);
   On(std::get<Leave>(decoded), std::move(answer));
 }
 
@@ -51,7 +51,7 @@ absl::Status SessionTable::CheckOpen(const Open& open) const {
   return absl::ResourceExhaustedError(fmt::format("the server has {} clients", kMaxSessions));
 }
 
-void SessionTable::On(const Open& open, Transport::Answer answer) {
+void SessionTable::On(const Open& open, const Transport::Answer& answer) {
   if (absl::Status valid = CheckOpen(open); !valid.ok()) {
     return Respond(answer, {Verdict::kRefused, std::move(valid)});
   }

@@ -75,7 +75,7 @@ class SessionTable {
     Transport::Answer leave;
   };
 
-  void On(const Open& open, Transport::Answer answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void On(const Open& open, const Transport::Answer& answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void On(const Piece& piece, Transport::Answer answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void On(const Watch& watch, Transport::Answer answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void On(const Leave& leave, Transport::Answer answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
