@@ -36,7 +36,7 @@ absl::Status CheckRequest(const ReplicaRequest& request, int32_t brokers) {
 bool AllowsUncleanElection(const internal::TopicConfig& config) {
   return std::ranges::any_of(config.kafka, [](const auto& each) {
     const auto& [name, value] = each;
-    return name == "unclean.leader.election.enable" && value == "true";
+    return name == "kafka.unclean.leader.election.enable" && value == "true";
   });
 }
 
