@@ -78,7 +78,9 @@ std::string ProduceUntilKilled(const std::string& log, const std::string& printe
   WaitFor(tool);
   WaitFor(feeder);
   close(out);
-  return ReadFileText(printed);
+  // A kill can end a write at a page boundary, in the middle of an offset.
+  const std::string output = ReadFileText(printed);
+  return output.substr(0, output.rfind('\n') + 1);
 }
 
 // Opens and recovers the log, and reads all records from the given offsets on.

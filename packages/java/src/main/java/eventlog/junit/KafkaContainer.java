@@ -117,7 +117,7 @@ public class KafkaContainer extends org.testcontainers.kafka.KafkaContainer {
   @Override
   public DockerClient getDockerClient() {
     throw new UnsupportedOperationException(
-        "this broker is no container; for an outage, call broker().stopBroker(1)");
+        "this broker is not a container; for an outage, call broker().stopBroker(1)");
   }
 
   @Override
